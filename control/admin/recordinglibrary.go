@@ -19,11 +19,18 @@ const (
 	RecordingArchive = "archive" // a ZIP file of the tracks
 )
 
+// RecordingQuery selects stored recordings. The zero value selects all.
+type RecordingQuery struct {
+	Room  string
+	Limit int
+	// SizesOnly omits Title, TracksKept and the encrypted video, which take queries for each recording.
+	SizesOnly bool
+}
+
 // RecordingLibrary serves stored recordings. Errors wrap ErrNotFound for an unknown ID.
 type RecordingLibrary interface {
-	// ListRecordings returns those of the given rooms, or all if rooms is nil, newest first. The
-	// error may be a *PartialError.
-	ListRecordings(ctx context.Context, rooms []string) ([]StoredRecording, error)
+	// ListRecordings returns the newest first. The error may be a *PartialError.
+	ListRecordings(ctx context.Context, q RecordingQuery) ([]StoredRecording, error)
 	FindRecording(ctx context.Context, id string) (StoredRecording, error)
 	// PrepareVideo starts making the video, unless it exists, is being made or is unavailable.
 	PrepareVideo(ctx context.Context, id string) (StoredRecording, error)
@@ -98,7 +105,7 @@ type (
 // noLibrary has no recordings.
 type noLibrary struct{}
 
-func (noLibrary) ListRecordings(context.Context, []string) ([]StoredRecording, error) {
+func (noLibrary) ListRecordings(context.Context, RecordingQuery) ([]StoredRecording, error) {
 	return nil, nil
 }
 
@@ -157,16 +164,12 @@ func registerLibrary(api huma.API, o operations) {
 }
 
 func (l libraryOperations) list(ctx context.Context, in *askRecordings) (*storedRecordingList, error) {
-	var rooms []string
-	if in.Room != "" {
-		rooms = []string{in.Room}
-	}
-	list, err := l.library.ListRecordings(ctx, rooms)
+	list, err := l.library.ListRecordings(ctx, RecordingQuery{Room: in.Room, Limit: in.Limit})
 	out := &storedRecordingList{}
 	if out.Body.Unreachable, err = splitPartial(err); err != nil {
 		return nil, l.toProblem("list recordings", err)
 	}
-	out.Body.Recordings = append([]StoredRecording{}, list[:min(len(list), in.Limit)]...)
+	out.Body.Recordings = append([]StoredRecording{}, list...)
 	return out, nil
 }
 

@@ -145,7 +145,7 @@ func (s *Service) sumRecordings(ctx context.Context, use *adminops.StorageUse) e
 	}); err != nil {
 		return err
 	}
-	recordings, err := s.cfg.Recordings.ListRecordings(ctx, nil)
+	recordings, err := s.cfg.Recordings.ListRecordings(ctx, admin.RecordingQuery{SizesOnly: true})
 	if use.Unreachable = listUnreachable(err); err != nil && use.Unreachable == nil {
 		return err
 	}

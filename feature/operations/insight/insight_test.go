@@ -17,7 +17,7 @@ type oneRecording struct {
 	recording admin.StoredRecording
 }
 
-func (l oneRecording) ListRecordings(context.Context, []string) ([]admin.StoredRecording, error) {
+func (l oneRecording) ListRecordings(context.Context, admin.RecordingQuery) ([]admin.StoredRecording, error) {
 	return []admin.StoredRecording{l.recording}, nil
 }
 

@@ -37,6 +37,9 @@ var (
 	listOfAllRooms  = Domain.Query(selectDirectories + `deleted = 0 OR on_disk = 1`)
 	listRemovable   = Domain.Query(selectDirectories + `deleted = 1 AND on_disk = 1 AND node = ? UNION ` + selectDirectories + `deleted = 1 AND on_disk IN (0, 1) AND in_bucket = 1`)
 	listOnDisk      = Domain.Query(selectDirectories + `deleted = 0 AND on_disk = 1 AND node = ? AND state <> 'running' ORDER BY id`)
+	listSettled     = Domain.Query(selectDirectories + `deleted = 0 AND on_disk = 1 AND node = ? AND state <> 'running' AND recording NOT IN (
+		SELECT e.recording FROM rec_entry e WHERE e.parts < (SELECT count(*) FROM rec_directory p WHERE p.recording = e.recording AND p.state <> 'video'))`)
+	listNewestParts = Domain.Query(selectDirectories + `deleted = 0 AND (on_disk = 1 OR in_bucket = 1) AND state <> 'video' ORDER BY id DESC LIMIT ?`)
 	listOwnedRooms  = Domain.Query(`SELECT DISTINCT room FROM rec_directory d WHERE owner = ? AND deleted = 0
 		AND NOT EXISTS (SELECT 1 FROM rec_entry e WHERE e.recording = d.recording)`)
 	listExpired = Domain.Query(`SELECT min(id) FROM rec_directory WHERE deleted = 0 AND state <> 'video' GROUP BY recording HAVING max(ended) < ?`)
@@ -48,7 +51,7 @@ var (
 		node = excluded.node, state = excluded.state, ended = excluded.ended, description = excluded.description, on_disk = 1`)
 	adoptSuccessors  = Domain.Query(`UPDATE rec_directory SET recording = ? WHERE recording = ?`)
 	adoptEntry       = Domain.Query(`UPDATE rec_entry SET recording = ? WHERE recording = ? AND NOT EXISTS (SELECT 1 FROM rec_entry WHERE recording = ?)`)
-	setOwner         = Domain.Query(`UPDATE rec_directory SET owner = ? WHERE recording = ? AND owner = '' AND deleted = 0`)
+	setOwner         = Domain.Query(`UPDATE rec_directory SET owner = ? WHERE recording = ? AND length(owner) = 0 AND deleted = 0`) // not by the index on owner
 	markDeleted      = Domain.Query(`UPDATE rec_directory SET deleted = 1, owner = '', description = '' WHERE recording = ?`)
 	markInBucket     = Domain.Query(`UPDATE rec_directory SET in_bucket = 1 WHERE id = ?`)
 	clearInBucket    = Domain.Query(`UPDATE rec_directory SET in_bucket = 0 WHERE id = ?`)
@@ -167,6 +170,17 @@ func ListRemovable(tx *store.Tx, node string) ([]Directory, error) {
 // ListFinishedOnDisk returns the directories on a node that are no longer written.
 func ListFinishedOnDisk(tx *store.Tx, node string) ([]Directory, error) {
 	return store.All(tx, listOnDisk, []any{node}, scanDirectory)
+}
+
+// ListSettledOnDisk is ListFinishedOnDisk without the recordings whose video lacks a part. Registering
+// one of those again makes its video due.
+func ListSettledOnDisk(tx *store.Tx, node string) ([]Directory, error) {
+	return store.All(tx, listSettled, []any{node}, scanDirectory)
+}
+
+// ListNewestParts returns the parts that have a copy, newest first.
+func ListNewestParts(tx *store.Tx, limit int) ([]Directory, error) {
+	return store.All(tx, listNewestParts, []any{limit}, scanDirectory)
 }
 
 // ListExpired returns one part of each recording that ended before a time.

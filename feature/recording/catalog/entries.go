@@ -147,21 +147,6 @@ func FindEntry(tx *store.Tx, recording string) (Entry, error) {
 	return first(store.All(tx, findEntry, []any{recording}, scanEntry))
 }
 
-// FindEntries returns the entries of the directories' recordings, by recording. The entry of a
-// recording that has none is zero.
-func FindEntries(tx *store.Tx, dirs []Directory) (map[string]Entry, error) {
-	found := map[string]Entry{}
-	for _, d := range dirs {
-		if _, asked := found[d.Recording]; !asked && d.Owner != "" {
-			e, err := FindEntry(tx, d.Recording)
-			if found[d.Recording] = e; ignoreMissing(err) != nil {
-				return nil, err
-			}
-		}
-	}
-	return found, nil
-}
-
 // ListAccessible returns the newest entries of an account, in one room or in all if room is empty.
 func ListAccessible(tx *store.Tx, account, room string, limit int) ([]Entry, error) {
 	return store.All(tx, listEntries, []any{account, account, room, room, limit}, scanEntry)

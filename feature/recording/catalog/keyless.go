@@ -11,7 +11,7 @@ var (
 		FROM rec_directory d LEFT JOIN rec_keyless k ON k.recording = d.recording
 		WHERE d.id = ? AND d.deleted = 0 AND d.owner <> '' AND NOT EXISTS (SELECT 1 FROM rec_entry e WHERE e.recording = d.recording)`)
 	listSharedRooms   = Domain.Query(`SELECT DISTINCT d.room FROM rec_share s JOIN rec_directory d ON d.recording = s.entry WHERE s.account = ? AND d.deleted = 0`)
-	listTitles        = Domain.Query(`SELECT recording, title FROM rec_keyless WHERE title <> ''`)
+	getTitle          = Domain.Query(`SELECT title FROM rec_keyless WHERE recording = ?`)
 	upsertTitle       = Domain.Query(`INSERT INTO rec_keyless (recording, title) VALUES (?, ?) ON CONFLICT (recording) DO UPDATE SET title = excluded.title`)
 	upsertKeylessPost = Domain.Query(`INSERT INTO rec_keyless (recording, space, message) VALUES (?, ?, ?)
 		ON CONFLICT (recording) DO UPDATE SET space = excluded.space, message = excluded.message`)
@@ -49,17 +49,10 @@ func ListSharedRooms(tx *store.Tx, account string) ([]string, error) {
 	return store.All(tx, listSharedRooms, []any{account}, scanValue[string])
 }
 
-// ListKeylessTitles returns the plaintext titles by recording.
-func ListKeylessTitles(tx *store.Tx) (map[string]string, error) {
-	rows, err := store.All(tx, listTitles, nil, func(row store.Row) (k Keyless, err error) {
-		err = row.Scan(&k.ID, &k.Title)
-		return k, err
-	})
-	titles := map[string]string{}
-	for _, k := range rows {
-		titles[k.ID] = k.Title
-	}
-	return titles, err
+// FindKeylessTitle returns the plaintext title of a recording, or "".
+func FindKeylessTitle(tx *store.Tx, id string) (string, error) {
+	title, err := first(store.All(tx, getTitle, []any{id}, scanValue[string]))
+	return title, ignoreMissing(err)
 }
 
 // SetKeylessTitle stores a title in plaintext.

@@ -369,7 +369,7 @@ func TestRenderingFailures(t *testing.T) {
 			c.renderErr = step.err
 			a.work()
 			a.expectEntry("ann", step.want)
-			if v := must.Get(b.ListRecordings(t.Context(), nil))(t)[0].EncryptedVideo; v.State+" "+v.Reason != step.want {
+			if v := must.Get(b.ListRecordings(t.Context(), admin.RecordingQuery{}))(t)[0].EncryptedVideo; v.State+" "+v.Reason != step.want {
 				t.Errorf("the operator sees %+v, want %s", v, step.want)
 			}
 		}
@@ -451,7 +451,7 @@ func TestListShowsTitleAndOwner(t *testing.T) {
 		a.record(2, time.Minute, record.Manifest{By: "p_ann"})
 		a.work()
 		must.Succeed(t, a.update(t.Context(), func(tx *store.Tx) error { return catalog.SetKeylessTitle(tx, formatID(2), "Budget") }))
-		if r := must.Get(b.ListRecordings(t.Context(), nil))(t)[0]; r.Title != "Budget" || r.Owner != "ann" {
+		if r := must.Get(b.ListRecordings(t.Context(), admin.RecordingQuery{}))(t)[0]; r.Title != "Budget" || r.Owner != "ann" {
 			t.Errorf("listed %+v", r)
 		}
 	})
@@ -475,7 +475,7 @@ func TestRetentionAndHolds(t *testing.T) {
 			t.Errorf("the operator deletes a held recording: %v", err)
 		}
 		must.Succeed(t, b.deleteExpired(t.Context()))
-		if list := must.Get(b.ListRecordings(t.Context(), nil))(t); len(list) != 3 {
+		if list := must.Get(b.ListRecordings(t.Context(), admin.RecordingQuery{}))(t); len(list) != 3 {
 			t.Errorf("after retention: %+v", list)
 		}
 		a.work()

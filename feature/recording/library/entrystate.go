@@ -1,6 +1,8 @@
 package library
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -28,21 +30,32 @@ func (r stateResolver) resolveState(tx *store.Tx, e catalog.Entry) (catalog.Entr
 	return e, nil
 }
 
-// findEncryptedVideos returns the states that the owners see, by recording.
-func (r stateResolver) findEncryptedVideos(tx *store.Tx, dirs []catalog.Directory) (map[string]encryptedVideo, error) {
-	entries, err := catalog.FindEntries(tx, dirs)
-	videos := map[string]encryptedVideo{}
-	for recording, e := range entries {
-		if e.ID == "" {
-			continue
-		}
-		if e, err = r.resolveState(tx, e); err != nil {
-			return nil, err
-		}
-		videos[recording] = encryptedVideo{admin.EncryptedVideoState{State: e.State, Reason: e.Reason}, e.Bytes}
+// addEncryptedVideos sets the states that the owners see. It takes two queries for each recording.
+func (l *Library) addEncryptedVideos(ctx context.Context, chains []chain) error {
+	if !slices.ContainsFunc(chains, chain.mayHaveEntry) {
+		return nil
 	}
-	return videos, err
+	return l.view(ctx, func(tx *store.Tx) error {
+		for _, c := range chains {
+			if !c.mayHaveEntry() {
+				continue
+			}
+			e, err := catalog.FindEntry(tx, c[0].recording)
+			if errors.Is(err, admin.ErrNotFound) {
+				continue
+			} else if err == nil {
+				e, err = l.states.resolveState(tx, e)
+			}
+			if err != nil {
+				return err
+			}
+			c[0].encryptedVideo = encryptedVideo{admin.EncryptedVideoState{State: e.State, Reason: e.Reason}, e.Bytes}
+		}
+		return nil
+	})
 }
+
+func (c chain) mayHaveEntry() bool { return c[0].recording != "" && c[0].owner != "" }
 
 // findMissingFiles returns the reason why an entry has lost its files, or "". It is not stored, so
 // the entry is whole again as soon as the files are copied back.

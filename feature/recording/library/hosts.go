@@ -151,6 +151,9 @@ func (h hostAPI) list(r *http.Request, in listRequest) (_ any, err error) {
 	} else if err != nil {
 		return nil, err
 	}
+	if err := h.addEncryptedVideos(r.Context(), chains); err != nil {
+		return nil, err
+	}
 	accessible, err := h.findAccessibleKeyless(r.Context(), caller.GetOwnerID(), chains)
 	for _, c := range chains {
 		k, isAccessible := accessible[c[0].ID]

@@ -28,7 +28,7 @@ func (in *Intake) AttachRecording(ctx context.Context, id, room, account, part s
 	if in.directory == "" || !validID().MatchString(part) {
 		return fmt.Errorf("attach recording %q: %w", part, admin.ErrNotFound)
 	}
-	scanErr := in.inventory.scan(ctx, true) // it may concern another part
+	scanErr := in.inventory.scanRoom(ctx, room) // it may concern another part
 	err := in.update(ctx, func(tx *store.Tx) error {
 		e, err := catalog.GetRegistered(tx, id, room, account)
 		if err != nil {

@@ -31,9 +31,10 @@ type inventory struct {
 
 	scanning   sync.Mutex
 	registered map[string]string // descriptions, by the ID of the directory
+	isLoaded   bool              // registered has what the catalog had at the start
 	scannedAt  time.Time
 	modifiedAt time.Time // of the directory, at the last scan
-	running    bool      // a part, at the last scan
+	running    []string  // rooms with a running part, at the last scan
 	missing    []string  // recordings without files; nil until they have been reported
 
 	removing sync.Mutex
@@ -73,26 +74,76 @@ func (v *inventory) scan(ctx context.Context, force bool) error {
 	v.scanning.Lock()
 	defer v.scanning.Unlock()
 	info, err := os.Stat(v.cfg.Directory)
-	if err != nil || !force && !v.running && info.ModTime().Equal(v.modifiedAt) && time.Since(v.scannedAt) < scanInterval {
-		return err
-	}
-	parts, err := v.index.list()
 	if err != nil {
 		return err
 	}
-	v.running, v.scannedAt = false, time.Time{} // until this scan has succeeded
-	for _, p := range parts {
-		v.running = v.running || p.Running
-		failure := v.registerPart(ctx, p) // does not keep the other parts out
-		if _, outage := errors.AsType[*admin.UnavailableError](failure); outage || ctx.Err() != nil {
-			return cmp.Or(failure, ctx.Err())
+	if !force && info.ModTime().Equal(v.modifiedAt) && time.Since(v.scannedAt) < scanInterval {
+		if len(v.running) == 0 {
+			return nil
 		}
-		err = cmp.Or(err, failure)
+		return errors.Join(v.registerParts(ctx, v.running))
 	}
-	if err := errors.Join(err, v.registerVideos(ctx), v.forgetMissing(ctx), v.reportMissing(ctx)); err != nil {
+	v.scannedAt = time.Time{} // until this scan has succeeded
+	failure, err := v.registerParts(ctx, nil)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(failure, v.registerVideos(ctx), v.forgetMissing(ctx), v.reportMissing(ctx)); err != nil {
 		return err
 	}
 	v.scannedAt, v.modifiedAt = time.Now(), info.ModTime()
+	return nil
+}
+
+// scanRoom registers the parts of one room.
+func (v *inventory) scanRoom(ctx context.Context, room string) error {
+	v.scanning.Lock()
+	defer v.scanning.Unlock()
+	return errors.Join(v.registerParts(ctx, append([]string{room}, v.running...)))
+}
+
+// registerParts registers the parts of the given rooms, which include v.running, or of all if rooms is
+// nil. failure is the first error that concerns only one part. It needs v.scanning.
+func (v *inventory) registerParts(ctx context.Context, rooms []string) (failure, err error) {
+	if err := v.loadRegistered(ctx); err != nil {
+		return nil, err
+	}
+	parts, err := v.index.list(rooms)
+	if err != nil {
+		return nil, err
+	}
+	var running []string
+	for _, p := range parts {
+		err := v.registerPart(ctx, p)
+		if _, outage := errors.AsType[*admin.UnavailableError](err); outage || ctx.Err() != nil {
+			return nil, cmp.Or(err, ctx.Err())
+		}
+		if failure = cmp.Or(failure, err); p.Running {
+			running = append(running, p.Room)
+		}
+	}
+	if v.running = running; failure != nil {
+		v.scannedAt = time.Time{} // so that the next scan tries again
+	}
+	return failure, nil
+}
+
+// loadRegistered reads what earlier processes have registered, so that a start does not write it again.
+func (v *inventory) loadRegistered(ctx context.Context) error {
+	if v.isLoaded {
+		return nil
+	}
+	var dirs []catalog.Directory
+	if err := v.view(ctx, func(tx *store.Tx) (err error) {
+		dirs, err = catalog.ListSettledOnDisk(tx, v.cfg.Node)
+		return err
+	}); err != nil {
+		return err
+	}
+	v.isLoaded = true
+	for _, d := range dirs {
+		v.registered[d.ID] = d.Description
+	}
 	return nil
 }
 

@@ -56,7 +56,7 @@ type partJournal struct {
 // copyRunning flushes the running parts, and those that have just ended.
 func (j *journals) copyRunning(ctx context.Context) error {
 	l := j.library
-	parts, err := l.index.list()
+	parts, err := l.index.list(nil)
 	var copying errgroup.Group
 	copying.SetLimit(concurrentJournals)
 	var changed atomic.Bool

@@ -176,8 +176,9 @@ func (l *Library) ListOwnParts(_ context.Context, rooms []string) ([]Part, error
 	if l.cfg.Directory == "" {
 		return nil, nil
 	}
-	parts, err := l.index.list()
-	parts = slices.DeleteFunc(append(parts, l.exporter.listBucketParts()...), func(p Part) bool { return rooms != nil && !slices.Contains(rooms, p.Room) })
+	parts, err := l.index.list(rooms)
+	isWanted := matchRooms(rooms)
+	parts = append(parts, slices.DeleteFunc(l.exporter.listBucketParts(), func(p Part) bool { return !isWanted(p.Room) })...)
 	noFFmpeg := lacksFFmpeg()
 	for i := range parts {
 		p := &parts[i]
@@ -202,11 +203,8 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 		parts = append(parts, slices.DeleteFunc(others, func(p Part) bool { return !validID().MatchString(p.ID) })...)
 	}
 	var registered []catalog.Directory
-	var videos map[string]encryptedVideo
 	if err := l.view(ctx, func(tx *store.Tx) (err error) {
-		if registered, err = catalog.ListDirectories(tx, rooms); err == nil {
-			videos, err = l.states.findEncryptedVideos(tx, registered)
-		}
+		registered, err = catalog.ListDirectories(tx, rooms)
 		return err
 	}); err != nil {
 		return nil, err
@@ -223,12 +221,17 @@ func (l *Library) listParts(ctx context.Context, rooms []string) ([]Part, error)
 	}
 	for i := range parts {
 		d := byID[parts[i].ID]
-		parts[i].owner, parts[i].encryptedVideo = cmp.Or(d.Owner, parts[i].SavedOwner), videos[d.Recording]
+		parts[i].owner, parts[i].recording = cmp.Or(d.Owner, parts[i].SavedOwner), d.Recording
 	}
-	if _, partial := errors.AsType[*admin.PartialError](err); partial && l.cfg.Bucket != nil && coversCatalog(parts, registered) {
+	if isPartial(err) && l.cfg.Bucket != nil && coversCatalog(parts, registered) {
 		err = nil // the bucket stands in for the nodes that did not answer
 	}
 	return slices.DeleteFunc(parts, func(p Part) bool { return byID[p.ID].Deleted }), err
+}
+
+func isPartial(err error) bool {
+	_, partial := errors.AsType[*admin.PartialError](err)
+	return partial
 }
 
 // coversCatalog reports whether parts has every part that the catalog places on a node's disk.
@@ -248,13 +251,26 @@ func (l *Library) listChains(ctx context.Context, rooms []string) ([]chain, erro
 	return linkParts(parts), err
 }
 
-// findChain returns the recording that has a part with this ID.
+// findChain returns the recording that has a part with this ID, in the given rooms or, if rooms is nil,
+// in any.
 func (l *Library) findChain(ctx context.Context, rooms []string, id string) (chain, error) {
+	var d catalog.Directory
+	if len(rooms) != 1 {
+		if err := l.view(ctx, func(tx *store.Tx) (err error) {
+			d, err = catalog.GetDirectory(tx, id)
+			return err
+		}); err != nil && !errors.Is(err, admin.ErrNotFound) { // it may not be registered yet
+			return nil, err
+		}
+	}
+	if d.Room != "" && matchRooms(rooms)(d.Room) {
+		rooms = []string{d.Room}
+	}
 	chains, err := l.listChains(ctx, rooms)
 	if i := slices.IndexFunc(chains, func(c chain) bool { return c.has(id) }); i >= 0 {
-		return chains[i], nil
+		return chains[i], l.addEncryptedVideos(ctx, chains[i:i+1])
 	}
-	if partial := (*admin.PartialError)(nil); errors.As(err, &partial) {
+	if isPartial(err) {
 		return nil, newUnavailableError(fmt.Sprintf("not found, but there was %v", err))
 	}
 	if err == nil {
@@ -312,26 +328,52 @@ func (c chain) describe() admin.StoredRecording {
 }
 
 // ListRecordings implements admin.RecordingLibrary.
-func (l *Library) ListRecordings(ctx context.Context, rooms []string) ([]admin.StoredRecording, error) {
-	chains, err := l.listChains(ctx, rooms)
-	var titles map[string]string
-	if slices.ContainsFunc(chains, func(c chain) bool { return c.describe().Owner != "" }) { // only an owner can set one
-		if err := l.view(ctx, func(tx *store.Tx) (err error) {
-			titles, err = catalog.ListKeylessTitles(tx)
-			return err
-		}); err != nil {
+func (l *Library) ListRecordings(ctx context.Context, q admin.RecordingQuery) ([]admin.StoredRecording, error) {
+	chains, err := l.selectChains(ctx, q)
+	if !q.SizesOnly {
+		if err := l.addEncryptedVideos(ctx, chains); err != nil {
 			return nil, err
 		}
 	}
 	list := make([]admin.StoredRecording, len(chains))
 	for i, c := range chains {
 		list[i] = c.describe()
-		list[i].Title = titles[list[i].ID]
 	}
-	if err := l.explainKeptTracks(ctx, chains, list); err != nil {
-		return nil, err
+	if !q.SizesOnly {
+		if err := cmp.Or(l.addTitles(ctx, list), l.explainKeptTracks(ctx, chains, list)); err != nil {
+			return nil, err
+		}
 	}
 	return list, err
+}
+
+func (l *Library) selectChains(ctx context.Context, q admin.RecordingQuery) (chains []chain, err error) {
+	switch {
+	case q.Room != "":
+		chains, err = l.listChains(ctx, []string{q.Room})
+	case q.Limit > 0:
+		chains, err = l.listNewestChains(ctx, q.Limit)
+	default:
+		chains, err = l.listChains(ctx, nil)
+	}
+	if q.Limit > 0 && len(chains) > q.Limit {
+		chains = chains[:q.Limit]
+	}
+	return chains, err
+}
+
+func (l *Library) addTitles(ctx context.Context, list []admin.StoredRecording) error {
+	if len(list) == 0 {
+		return nil
+	}
+	return l.view(ctx, func(tx *store.Tx) (err error) {
+		for i, r := range list {
+			if r.Owner != "" && r.EncryptedVideo.State == "" && err == nil { // the others have no plaintext title
+				list[i].Title, err = catalog.FindKeylessTitle(tx, r.ID)
+			}
+		}
+		return err
+	})
 }
 
 // FindRecording implements admin.RecordingLibrary.

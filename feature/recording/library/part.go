@@ -3,10 +3,8 @@ package library
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
@@ -46,8 +44,9 @@ type Part struct {
 
 	startedBy string // participant ID, from the manifest
 	owner     string // account ID, from the catalog or else SavedOwner
+	recording string // ID, from the catalog
 
-	encryptedVideo encryptedVideo // zero if the recording has no entry in the catalog
+	encryptedVideo encryptedVideo // set in the first part by addEncryptedVideos; zero without an entry in the catalog
 }
 
 // encryptedVideo is the video that a connector makes for a recording's owner.
@@ -135,46 +134,6 @@ func MeasureParts(dirs []string) time.Duration {
 	return last.Started.Sub(first.Started) + last.Duration
 }
 
-// index lists the parts in a directory. It parses a manifest again only after it has changed.
-type index struct {
-	dir   string
-	mu    sync.Mutex
-	known map[string]indexEntry
-}
-
-type indexEntry struct {
-	Part
-	manifest os.FileInfo
-}
-
-func (x *index) list() ([]Part, error) {
-	entries, err := os.ReadDir(x.dir)
-	if err != nil {
-		return nil, err
-	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	var parts []Part
-	known := map[string]indexEntry{}
-	for _, e := range entries {
-		dir := filepath.Join(x.dir, e.Name())
-		info, err := os.Stat(filepath.Join(dir, "manifest.json"))
-		if err != nil || !validID().MatchString(e.Name()) {
-			continue
-		}
-		entry, ok := x.known[e.Name()]
-		if !ok || entry.Running || !entry.manifest.ModTime().Equal(info.ModTime()) {
-			if entry.Part, err = readPart(dir); err != nil || entry.ID != e.Name() {
-				continue
-			}
-			entry.manifest = info
-		}
-		known[e.Name()], parts = entry, append(parts, entry.Part)
-	}
-	x.known = known
-	return parts, nil
-}
-
 // chain is a recording: its parts in order.
 type chain []Part
 
@@ -225,7 +184,7 @@ func FindParts(dir string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	siblings, _ := (&index{dir: filepath.Dir(dir)}).list() // the parent may be unreadable
+	siblings, _ := (&index{dir: filepath.Dir(dir)}).list(nil) // the parent may be unreadable
 	for _, c := range linkParts(append([]Part{own}, siblings...)) {
 		if !c.has(own.ID) {
 			continue

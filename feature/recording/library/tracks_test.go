@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/feature/recording/bucket"
 	"github.com/sotto-edge/sotto/sfu/record"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -54,7 +55,7 @@ func (n *testNode) expectTracks(number int, want bool) {
 	if r := must.Get(n.FindRecording(c.Context(), formatID(number)))(c); r.TracksDeleted == want || !want && r.Bytes != videoBytes {
 		c.Errorf("listed with %d bytes and tracksDeleted %t; the archive's video has %d bytes", r.Bytes, r.TracksDeleted, videoBytes)
 	}
-	for _, r := range must.Get(n.ListRecordings(c.Context(), nil))(c) {
+	for _, r := range must.Get(n.ListRecordings(c.Context(), admin.RecordingQuery{}))(c) {
 		if r.ID == formatID(number) && r.TracksDeleted == want {
 			c.Errorf("the administrator's list has tracksDeleted %t", r.TracksDeleted)
 		}
@@ -102,7 +103,7 @@ func TestListSaysWhyTracksAreKept(t *testing.T) {
 		t.Helper()
 		a.expectTracks(1, true)
 		a.expectTracks(1, true)
-		got := must.Get(a.ListRecordings(t.Context(), nil))(t)[0].TracksKept
+		got := must.Get(a.ListRecordings(t.Context(), admin.RecordingQuery{}))(t)[0].TracksKept
 		if got != want || want != "" && strings.Count(logged.String(), "reason="+want) != 1 {
 			t.Errorf("the tracks are kept for %q, want %q once in the log:\n%s", got, want, &logged)
 		}
@@ -126,7 +127,7 @@ func TestTracksOfBreakoutRoomsAreKept(t *testing.T) {
 		a.work()
 		b.expectTracks(number, files != nil)
 	}
-	for _, r := range must.Get(b.ListRecordings(t.Context(), nil))(t) {
+	for _, r := range must.Get(b.ListRecordings(t.Context(), admin.RecordingQuery{}))(t) {
 		if (r.TracksKept == "breakout_rooms") != (r.ID == formatID(1)) {
 			t.Errorf("%s keeps its tracks for %q", r.ID, r.TracksKept)
 		}
