@@ -114,7 +114,8 @@ func (m *marker) identify(ctx context.Context) (string, error) {
 	case accepted, slices.Contains(files, status.File):
 	case unmounted != nil: // older backups under a mount point were written by mistake
 		return "", m.describeAbsence(unmounted.Error())
-	case (recorded != "" || status.File != "") && !m.holdsOwnBackup(ctx, files):
+	// The status of a destination that each node has for itself may be another node's, which 1.2.0 has copied.
+	case (recorded != "" || status.File != "" && !destination.IsPerNode(m.to)) && !m.holdsOwnBackup(ctx, files):
 		return "", m.describeAbsence("it has none of this installation's backups")
 	}
 	if i := slices.IndexFunc(files, func(name string) bool { return strings.HasPrefix(name, markerPrefix) }); i >= 0 {

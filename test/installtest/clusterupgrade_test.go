@@ -47,8 +47,8 @@ func TestPackagedClusterIsUpgraded(t *testing.T) {
 	nodes[0].await("sotto backup")
 	for _, m := range nodes {
 		out := m.runSlowly("apt-get -y -o Dpkg::Options::=--force-unsafe-io install /mnt/test/current.deb")
-		if t.Log(out); strings.Contains(out, "previous") { // the package reports failures without failing
-			t.Fatalf("%s has kept its previous version or settings", m.name)
+		if strings.Contains(out, "previous") { // the package reports failures without failing
+			t.Fatalf("%s has kept its previous version or settings:\n%s", m.name, out)
 		}
 		m.awaitVersion(version)
 		expectSameMeeting(m, "the installation")
@@ -63,8 +63,8 @@ func TestPackagedClusterIsUpgraded(t *testing.T) {
 	primary.await(patronictl+"show-config", "synchronous_mode_strict: true")
 	expectPrivatePorts(t, nodes)
 	for i, m := range nodes {
-		doctor, err := m.try("sotto doctor")
-		t.Log(doctor, err)
+		m.await("sotto backup; ls /var/backups/sotto/{core,kms,identity}/*.age") // under 1.2.0, only the first node had that directory
+		m.await("sotto doctor")
 		servers[i].expectKey(key)
 	}
 	held.join(servers[0], "Newcomer")

@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/feature/backups"
 	"github.com/sotto-edge/sotto/internal/system/mount"
+	"github.com/sotto-edge/sotto/internal/system/systemd"
 )
 
 // grantBackupDirs gives the appliance the subdirectories of each destination. On a share that refuses
@@ -23,8 +25,16 @@ func (cfg Config) grantBackupDirs(specs []Spec, core account) {
 		}
 	}
 	for _, to := range backups.ScheduleOf(cfg.Appliance.Backup).ListDirectories() {
-		if mount.Probe(to, mount.LongWait) != nil || backups.CheckDirectory(context.Background(), cfg.DataDir, to) != nil || !mount.CanChown(to, core.uid) {
+		if mount.Probe(to, mount.LongWait) != nil || backups.CheckDirectory(context.Background(), cfg.DataDir, to) != nil {
 			continue // the appliance reports a destination that it cannot use
+		}
+		if _, err := os.Lstat(to); errors.Is(err, fs.ErrNotExist) && destination.IsPerNode(to) { // a join of 1.2.0 has not created it
+			if err := systemd.CreatePublicDir(to); err != nil {
+				cfg.Log.Error("cannot create the backup directory", "err", err)
+			}
+		}
+		if !mount.CanChown(to, core.uid) {
+			continue
 		}
 		for _, name := range names {
 			if err := core.takeBackupDir(filepath.Join(to, name)); err != nil {
