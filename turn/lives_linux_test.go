@@ -530,7 +530,9 @@ func TestLives(t *testing.T) {
 				l.t.Errorf("%+v", s)
 			}
 			l.is("nobody") // for the user is in debt
-			time.Sleep(10 * second)
+			time.Sleep(30 * second)
+			l.is("server") // an excess of 380 bytes pauses offloading for 38 seconds
+			time.Sleep(15 * second)
 			l.is("engine")
 		}},
 		{"the server closes", nil, func(l *life) {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// calmDown is how long a flow that was over its bandwidth stays with the server. One that the offloader has
-	// refused is offered again after so long, then after twice that, and so on up to longestWait.
+	// calmDown is the shortest offload pause, and how often a flow checks whether a longer one is over. A flow that the
+	// offloader has refused is offered again after so long, then after twice that, and so on up to longestWait.
 	calmDown    = 5 * time.Second
 	longestWait = 5 * time.Minute
 	// dormantAfter is how long an allocation with a bandwidth limit may be silent before its flows return to
@@ -28,15 +28,24 @@ func (m *flowManager) reviewAllocation(a *allocation, queued bool) {
 	a.mu.Lock()
 	a.reviewQueued = a.reviewQueued && !queued
 	a.mu.Unlock()
-	now, limited := time.Now(), a.user.limited()
-	for _, c := range a.listChannels() {
+	now, limited, channels := time.Now(), a.user.limited(), a.listChannels()
+	for _, c := range channels {
+		if _, offloaded := m.offloaded[c]; offloaded && limited {
+			m.readCounters(c, now)
+		}
+	}
+	paused := a.user.isOffloadPaused(now)
+	for _, c := range channels {
 		_, offloaded := m.offloaded[c]
-		over := offloaded && limited && !m.readCounters(c, now)
-		a.mu.Lock()
-		if over {
-			c.until = now.Add(calmDown)
+		if offloaded && paused {
 			m.server.counters.takenBack.Add(1)
-		} else if !now.Before(c.until) {
+		}
+		a.mu.Lock()
+		switch {
+		case now.Before(c.until):
+		case paused:
+			c.until = now.Add(calmDown)
+		default:
 			c.until = time.Time{}
 		}
 		if offloaded && limited && now.Sub(a.activeAt) >= dormantAfter {
@@ -109,18 +118,19 @@ func (m *flowManager) forgetFlow(c *channel) {
 	c.offloaded = false
 }
 
-// readCounters counts what the offloader has relayed since the last time, and reports whether it is within the limits.
-func (m *flowManager) readCounters(c *channel, now time.Time) bool {
-	up, down, ok := m.offloader.Count(c.flow)
-	return !ok || m.addCounters(c, up, down, now)
+// readCounters counts what the offloader has relayed since the last time, and charges it to the bandwidth limits.
+func (m *flowManager) readCounters(c *channel, now time.Time) {
+	if up, down, ok := m.offloader.Count(c.flow); ok {
+		m.addCounters(c, up, down, now)
+	}
 }
 
-func (m *flowManager) addCounters(c *channel, up, down Counters, now time.Time) bool {
+func (m *flowManager) addCounters(c *channel, up, down Counters, now time.Time) {
 	a, s := c.of, m.server
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if up.Bytes < c.up.Bytes || down.Bytes < c.down.Bytes {
-		return true // the offloader has lost what it had counted
+		return // the offloader has lost what it had counted
 	}
 	u := Counters{Packets: up.Packets - c.up.Packets, Bytes: up.Bytes - c.up.Bytes}
 	d := Counters{Packets: down.Packets - c.down.Packets, Bytes: down.Bytes - c.down.Bytes}
@@ -132,7 +142,7 @@ func (m *flowManager) addCounters(c *channel, up, down Counters, now time.Time) 
 	if u.Packets+d.Packets > 0 {
 		a.activeAt = now
 	}
-	return a.user.spent(float64(u.Bytes+d.Bytes), now)
+	a.user.chargeOffloaded(float64(u.Bytes+d.Bytes), now)
 }
 
 // readAllCounters brings the statistics up to date, using at most a hundredth of the time. It takes m.work.

@@ -37,6 +37,7 @@ type realm struct {
 	index       int
 	nonces      atomic.Pointer[auth.Nonces]
 	bytes       *policy.Bucket
+	pause       offloadPause
 	allocations int              // under the table's lock
 	from        ratelimit.Shares // of them; the same
 }
@@ -117,10 +118,4 @@ func (u *user) limited() bool { return u.bytes.Rate() > 0 || u.realm.bytes.Rate(
 // spend says whether n bytes of a user are within all limits.
 func (u *user) spend(n float64, now time.Time) bool {
 	return u.bytes.Take(n, now) && u.realm.bytes.Take(n, now)
-}
-
-// spent takes n bytes that have been relayed already, and says whether they were within all limits.
-func (u *user) spent(n float64, now time.Time) bool {
-	mine := u.bytes.Spend(n, now)
-	return u.realm.bytes.Spend(n, now) && mine
 }

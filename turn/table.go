@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/turn/policy"
@@ -17,6 +18,8 @@ type user struct {
 	realm       *realm
 	allocations int // under the table's lock
 	bytes       *policy.Bucket
+	pause       offloadPause
+	expiry      *time.Timer // see keepUser; under the table's lock
 }
 
 // table holds the allocations and counts their quotas.
@@ -93,7 +96,7 @@ func (t *table) acquireQuota(r *realm, name string, limit int) *user {
 	return u
 }
 
-// updateUserRates applies the realms' bandwidth limits to the users that have allocations.
+// updateUserRates applies the realms' bandwidth limits to the known users.
 func (t *table) updateUserRates() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -108,9 +111,35 @@ func (t *table) releaseQuota(u *user) {
 	defer t.mu.Unlock()
 	t.inUse--
 	u.realm.allocations--
-	if u.allocations--; u.allocations == 0 {
+	switch u.allocations--; {
+	case u.allocations > 0:
+	case u.bytes.Rate() > 0:
+		t.keepUser(u)
+	default:
 		delete(t.users, u.realm.id(u.name))
 	}
+}
+
+// keepUser keeps a user without allocations until its bucket is full and its offload pause is over. A new
+// allocation would otherwise reset both. The lock is held.
+func (t *table) keepUser(u *user) {
+	if u.expiry != nil {
+		u.expiry.Reset(refillTime)
+		return
+	}
+	u.expiry = time.AfterFunc(refillTime, func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		id := u.realm.id(u.name)
+		if u.allocations > 0 || t.users[id] != u {
+			return
+		}
+		if remaining := u.pause.findRemaining(u.bytes, time.Now()); remaining > 0 {
+			u.expiry.Reset(remaining)
+		} else {
+			delete(t.users, id)
+		}
+	})
 }
 
 // assign gives a client's 5-tuple an allocation, or none. A connection is exempt from the budget only

@@ -57,9 +57,25 @@ func (b *Bucket) Spend(n float64, now time.Time) bool {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.fill(now)
-	b.have = max(b.have-n, -b.burst) // a debt is paid within as long as a full bucket takes to fill
+	b.debit(n, now)
 	return b.have >= 0
+}
+
+// Overdraw is Spend, but returns the part of n that was not there.
+func (b *Bucket) Overdraw(n float64, now time.Time) (excess float64) {
+	if b == nil || b.Rate() <= 0 {
+		return 0
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.debit(n, now)
+}
+
+func (b *Bucket) debit(n float64, now time.Time) (excess float64) {
+	b.fill(now)
+	excess = max(0, n-max(0, b.have))
+	b.have = max(b.have-n, -b.burst) // a debt is paid within as long as a full bucket takes to fill
+	return excess
 }
 
 // Rate returns how much comes back per second.
