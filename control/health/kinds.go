@@ -28,6 +28,7 @@ const (
 	ClockWrong           Kind = "clock_wrong"
 	MediaAddressWrong    Kind = "media_address_wrong"
 	RelayAddressMissing  Kind = "relay_address_missing"
+	RelayNotRunning      Kind = "relay_not_running"
 	AllocationsNotSaved  Kind = "allocations_not_saved"
 	StandbyUnavailable   Kind = "standby_unavailable"
 	MailFailing          Kind = "mail_failing"
@@ -58,7 +59,7 @@ var (
 		CrashLoop, ServiceNotReady, DatabaseUnavailable, DatabaseLost, DatabaseRewound, DiskFull, CertificateInvalid, Overloaded,
 		BackupMissing, ConnectorNotApproved, ServiceMissing, DLPWithoutProvider, KMSDomainWrong, MailFailing, SettingsNotApplied, ServiceFailing,
 		BackupLinesOverlap,
-		LocalCopyUnusable, RelayAddressMissing, StandbyUnavailable, AllocationsNotSaved,
+		LocalCopyUnusable, RelayAddressMissing, RelayNotRunning, StandbyUnavailable, AllocationsNotSaved,
 		ClockWrong, MediaAddressWrong, StorageFull, DependencyFailing,
 	}
 	adviceKinds = []Kind{

@@ -284,6 +284,13 @@ groups:
         annotations:
           summary: "The machine lacks an address that TURN should relay from."
           description: "Assign the address, or correct turn.relay_addresses."
+      - alert: SottoRelayNotRunning
+        expr: sotto_fault{fault="relay_not_running"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The TURN server did not start after an upgrade in place."
+          description: "/readyz and sotto doctor name the cause."
       - alert: SottoStandbyUnavailable
         expr: sotto_fault{fault="standby_unavailable"} == 1
         for: 5m

@@ -71,6 +71,23 @@ tests:
     alert_rule_test:
       - alertname: SottoRelayAddressMissing
         eval_time: 30m
+  - name: SottoRelayNotRunning
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="relay_not_running"}', values: '1x40'}
+    alert_rule_test:
+      - alertname: SottoRelayNotRunning
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, fault: "relay_not_running"}
+            exp_annotations: {summary: "The TURN server did not start after an upgrade in place.", description: "/readyz and sotto doctor name the cause."}
+  - name: SottoRelayNotRunning is quiet
+    interval: 1m
+    input_series:
+      - {series: 'sotto_fault{fault="relay_not_running"}', values: '0x40'}
+    alert_rule_test:
+      - alertname: SottoRelayNotRunning
+        eval_time: 30m
   - name: SottoStandbyUnavailable
     interval: 1m
     input_series:

@@ -58,6 +58,15 @@ func openEngine(cfg config.TURN, local []netip.Addr) (engine, error) {
 	return e, nil
 }
 
+// openFallbackEngine opens the batch engine in place of a kernel engine that has failed. [CheckEngine] cannot
+// foresee a failure to attach, because the predecessor has the kernel's hooks at that time.
+func openFallbackEngine(cfg config.TURN, cause error) (engine, error) {
+	cfg.Engine = config.EngineBatch
+	e, err := openEngine(cfg, nil)
+	e.Degraded = errors.Join(cause, e.Degraded)
+	return e, err
+}
+
 var errClsactNotRequested = errors.New(`before Linux 6.6, the kernel relays only if turn.engine is "tcx"; relayed packets then bypass the host's firewall`)
 
 // loadKernelUnlessClsact is the kernel engine of "auto". On a kernel without tcx that value means user

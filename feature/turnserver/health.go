@@ -7,6 +7,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/internal/format/oneline"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
@@ -37,6 +38,16 @@ func CheckRelayAddresses(cfg config.TURN) []health.Fault {
 		Found:  "this machine does not have " + strings.Join(missing, ", ") + ", so TURN cannot relay from there",
 		Remedy: "assign the address, or correct turn.relay_addresses and restart; behind a NAT, the public address belongs in media.public_addresses",
 	}}
+}
+
+// reportFailedStart raises a fault for the life of the process.
+func (s *Server) reportFailedStart(err error) {
+	s.health.AddCheck(health.Interval, func(context.Context) []health.Fault {
+		return []health.Fault{{
+			Kind: health.RelayNotRunning, Subject: "TURN",
+			Found: "the TURN server has failed to start: " + oneline.Format(err), Remedy: "correct that, and restart the server",
+		}}
+	})
 }
 
 // addHealthChecks adds the checks of a started server. An appliance stays ready, because its meetings

@@ -63,6 +63,8 @@ type Attachment struct {
 	Allocated func()
 	// PlainPort and SecurePort replace port 0 in turn.listen and turn.tls_listen.
 	PlainPort, SecurePort uint16
+	// IsUpgrade says that a predecessor has closed its server, so that its calls end unless this one starts.
+	IsUpgrade bool
 }
 
 // MediaPort is the UDP port of an SFU in the same process.
@@ -126,8 +128,17 @@ func Open(cfg Config) (*Server, error) {
 	return s, err
 }
 
-// Start opens the ports and relays, whatever turn.enabled says.
+// Start opens the ports and relays, whatever turn.enabled says. A failure also becomes a fault, because a process
+// goes on without TURN after an upgrade in place.
 func (s *Server) Start(at Attachment) error {
+	err := s.start(at)
+	if err != nil {
+		s.reportFailedStart(err)
+	}
+	return err
+}
+
+func (s *Server) start(at Attachment) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	cfg, cert, port, media, metrics := s.settings, at.Certificate, at.HTTPS, at.Media, s.metrics
@@ -139,7 +150,9 @@ func (s *Server) Start(at Attachment) error {
 	}
 	relayAddrs, err := relayAddresses(s.cfg, s.public.List())
 	if err == nil {
-		s.engine, err = openEngine(s.cfg, relayAddrs)
+		if s.engine, err = openEngine(s.cfg, relayAddrs); err != nil && at.IsUpgrade {
+			s.engine, err = openFallbackEngine(s.cfg, err)
+		}
 	}
 	if err != nil {
 		return err

@@ -78,7 +78,7 @@ func (a *Appliance) openTURN() error {
 func (a *Appliance) startTURN(plainPort, securePort uint16) error {
 	return a.turn.Start(turnserver.Attachment{
 		Certificate: a.HTTPS.Certificate, HTTPS: a.HTTPS.Mux, PublicHTTPSPort: a.HTTPS.publicPort, Media: a.mediaPort,
-		Allocated: a.Meetings.NoteAllocation, PlainPort: plainPort, SecurePort: securePort,
+		Allocated: a.Meetings.NoteAllocation, PlainPort: plainPort, SecurePort: securePort, IsUpgrade: a.IsSuccessor(),
 	})
 }
 

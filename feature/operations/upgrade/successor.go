@@ -37,12 +37,15 @@ const (
 const activationHeadStart = 20 * time.Millisecond
 
 // listFixedSettings returns the configuration keys that an upgrade cannot change, with their values.
+// The TURN ports are among them, because the successor can open those only when the upgrade cannot be undone.
 func listFixedSettings(cfg config.Config) map[string]string {
 	settings := map[string]string{}
 	for key, value := range map[string]any{
 		"server.listen": cfg.Server.Listen, "server.admin_listen": cfg.Server.AdminListen, "media.bind_address": cfg.Media.BindAddress,
 		"media.port": cfg.Media.Port, "media.shards": cfg.Media.Shards, "store.database": cfg.Store.Database,
 		"turn.enabled": cfg.TURN.Enabled, "turn.listen": cfg.TURN.Listen, "turn.tls_listen": cfg.TURN.TLSListen,
+		"turn.additional_listen": cfg.TURN.AdditionalListen, "turn.additional_tls_listen": cfg.TURN.AdditionalTLSListen,
+		"turn.nat_discovery_port": cfg.TURN.NATDiscoveryPort, "turn.disable_transports": cfg.TURN.DisableTransports,
 		"kms.sealed": cfg.KMS.Sealed, "cluster.listen": cfg.Cluster.Listen, "cluster.witness_only": cfg.Cluster.WitnessOnly,
 	} {
 		settings[key] = fmt.Sprint(value)
