@@ -15,6 +15,9 @@ const maxSources = 65536
 // requestLimiter limits the rate of requests per source. A datagram over the limit is dropped, and
 // the client retransmits it. Requests on streams are never retransmitted (RFC 8489 §6.2.2), so they
 // wait instead. Streams have their own budgets, which spoofed datagrams cannot exhaust.
+//
+// Credentials count as invalid until they are verified. Verifying them beyond the budget for invalid ones
+// would let a source guess faster, because a success response tells it the password.
 type requestLimiter struct {
 	rules   *atomic.Pointer[Rules]
 	closing <-chan struct{}
@@ -24,7 +27,7 @@ type requestLimiter struct {
 	verified  *policy.Strangers // such refunds, which are bounded because a datagram can be replayed
 	known     *policy.Strangers // datagrams from sources with an allocation
 	guesses   *policy.Strangers // credentials on streams without an allocation; refunded if valid
-	streams   *policy.Strangers // all other requests on streams
+	streams   *policy.Strangers // all requests on streams
 }
 
 func newRequestLimiter(rules *atomic.Pointer[Rules], closing <-chan struct{}) *requestLimiter {
@@ -51,16 +54,17 @@ func (l *requestLimiter) admit(m *stun.Message, from source, held *allocation) b
 	case !from.stream:
 		return l.strangers.Take(client, time.Now())
 	}
-	budget := l.streams
-	if held == nil && hasIntegrity(m) {
-		budget = l.guesses
-	}
+	deadline := time.Now().Add(idleLimit)
+	return l.awaitBudget(l.streams, from, deadline) && (held != nil || !hasIntegrity(m) || l.awaitBudget(l.guesses, from, deadline))
+}
+
+// awaitBudget takes one request from a budget, unless the deadline passes or the stream closes first.
+func (l *requestLimiter) awaitBudget(budget *policy.Strangers, from source, deadline time.Time) bool {
 	var gone <-chan struct{}
 	if st, ok := from.port.(*stream); ok {
 		gone = st.counted.Done()
 	}
-	deadline := time.Now().Add(idleLimit)
-	for backoff := (run.Backoff{Shortest: 10 * time.Millisecond, Longest: time.Second}); !budget.Take(client, time.Now()); {
+	for backoff := (run.Backoff{Shortest: 10 * time.Millisecond, Longest: time.Second}); !budget.Take(from.client.Addr(), time.Now()); {
 		if time.Now().After(deadline) {
 			return false
 		}

@@ -19,11 +19,7 @@ func TestStreamRequestsWait(t *testing.T) {
 		cfg := Config{Sources: policy.NewSources([]netip.Prefix{netip.MustParsePrefix("198.18.1.0/24")}, nil)}
 		cfg.Limits.defaults()
 		limiter := newLimiterFor(&cfg, nil)
-		var signed stun.Message
-		request := newMessage(stun.NewType(methodAllocate, stun.ClassRequest), stun.TxID{}).add(stun.AttrMessageIntegrity, make([]byte, 20))
-		if err := signed.Parse(request); err != nil {
-			t.Fatal(err)
-		}
+		signed := parseSigned(t)
 		for _, c := range []struct {
 			client      string
 			valid       bool
@@ -35,7 +31,7 @@ func TestStreamRequestsWait(t *testing.T) {
 		} {
 			from, start := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort(c.client), stream: true}}, time.Now()
 			for range 300 {
-				if !limiter.admit(&signed, from, nil) {
+				if !limiter.admit(signed, from, nil) {
 					t.Fatalf("%s: a request was dropped", c.client)
 				}
 				if c.valid {
@@ -107,4 +103,55 @@ func newLimiterFor(cfg *Config, closing <-chan struct{}) *requestLimiter {
 	rules := new(atomic.Pointer[Rules])
 	rules.Store(&cfg.Rules)
 	return newRequestLimiter(rules, closing)
+}
+
+// parseSigned returns an Allocate request that has a MESSAGE-INTEGRITY attribute.
+func parseSigned(t *testing.T) *stun.Message {
+	var m stun.Message
+	if err := m.Parse(newMessage(stun.NewType(methodAllocate, stun.ClassRequest), stun.TxID{}).add(stun.AttrMessageIntegrity, make([]byte, 20))); err != nil {
+		t.Fatal(err)
+	}
+	return &m
+}
+
+// Beyond its budget, no request of a source is verified, because a success would tell a guesser the password.
+func TestInvalidCredentialsDelayOnlyNewAllocationsOfTheirSource(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cfg Config
+		cfg.Limits.defaults()
+		limiter, signed := newLimiterFor(&cfg, nil), parseSigned(t)
+		at := func(client string) source {
+			return source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort(client)}}
+		}
+		for range 10000 {
+			limiter.admit(signed, at("198.18.2.1:1"), nil)
+		}
+		if limiter.admit(signed, at("198.18.2.1:2"), nil) {
+			t.Error("another port of the source may go on guessing")
+		}
+		if !limiter.admit(signed, at("198.18.2.1:2"), new(allocation)) || !limiter.admit(signed, at("198.18.2.2:1"), nil) {
+			t.Error("a client with an allocation, or another source, is refused")
+		}
+		if time.Sleep(time.Second); !limiter.admit(signed, at("198.18.2.1:2"), nil) {
+			t.Error("the budget does not refill")
+		}
+	})
+}
+
+func TestValidRequestsOnAStreamAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cfg Config
+		cfg.Limits.defaults()
+		limiter, signed := newLimiterFor(&cfg, nil), parseSigned(t)
+		from, start := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1"), stream: true}}, time.Now()
+		for range 3000 {
+			if !limiter.admit(signed, from, nil) {
+				t.Fatal("a request was dropped")
+			}
+			limiter.refund(from, nil)
+		}
+		if took := time.Since(start); took < 9*time.Second || took > 11*time.Second {
+			t.Errorf("3000 requests took %s, want a burst of 1000 and then 200 a second", took)
+		}
+	})
 }
