@@ -141,6 +141,15 @@ func checkToken(dir string, secret []byte) (grant.Lineage, error) {
 	return lineage, nil
 }
 
+// Spend uses up a token that the node with the cluster directory dir has issued, and admits nobody.
+// It ignores the token's lineage.
+func Spend(dir string, t Token) error {
+	if _, err := checkToken(dir, t.secret[:]); err != nil {
+		return err
+	}
+	return consumeToken(dir, t.secret[:])
+}
+
 // consumeToken succeeds once per token, because only one caller can remove the file. A shared
 // key is not consumed.
 func consumeToken(dir string, secret []byte) error {

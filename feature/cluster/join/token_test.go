@@ -78,3 +78,18 @@ func FuzzParseToken(f *testing.F) {
 		}
 	})
 }
+
+func TestSpendRefusesUsedAndExpiredTokens(t *testing.T) {
+	dir, addr := t.TempDir(), netip.MustParseAddrPort("127.0.0.1:1")
+	for lifetime, want := range map[time.Duration][]error{time.Hour: {nil, errUnknownToken}, -time.Second: {errExpiredToken}} {
+		token, err := Issue(dir, addr, pki.Pin{}, time.Now().Add(lifetime), grant.Lineage{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range want {
+			if err := Spend(dir, token); !errors.Is(err, want) {
+				t.Errorf("lifetime %s: got %v, want %v", lifetime, err, want)
+			}
+		}
+	}
+}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,7 +18,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
-	"github.com/sotto-edge/sotto/internal/net/egress"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -33,7 +31,6 @@ const (
 	certificatePath     = "/certificate"
 	sourcePrefix        = "Source: "
 	certificateInterval = time.Minute
-	fetchTimeout        = 10 * time.Second
 	maxCertificateSize  = 1 << 16
 )
 
@@ -114,24 +111,13 @@ func fetchCertificate(ctx context.Context, transport http.RoundTripper) ([]byte,
 
 // TakeCertificate makes a member follow the certificate of the relay that issued a token, if that has one.
 func TakeCertificate(ctx context.Context, dataDir string, t join.Token) error {
-	n, err := membership.Load(datadir.RelayCluster(dataDir))
-	if err != nil {
-		return err
-	}
-	n.OpenOffline()
-	defer n.Links.Close()
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	transport := egress.NewDirectTransport(nil)
-	defer transport.CloseIdleConnections()
-	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return n.Links.DialAddr(ctx, t.Addr, "", "http")
-	}
-	text, err := fetchCertificate(ctx, transport)
-	if err != nil || len(text) == 0 {
-		return err
-	}
-	return saveCertificate(CertificateFile(dataDir), text)
+	return callIssuer(ctx, dataDir, t, func(ctx context.Context, transport http.RoundTripper) error {
+		text, err := fetchCertificate(ctx, transport)
+		if err != nil || len(text) == 0 {
+			return err
+		}
+		return saveCertificate(CertificateFile(dataDir), text)
+	})
 }
 
 // updateCertificate follows every change of the relay that the file came from. From any other, it takes only

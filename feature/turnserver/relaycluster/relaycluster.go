@@ -125,6 +125,7 @@ func (c *Cluster) serve(n *membership.Node) error {
 	sessions := n.Links.Listen(recordsProtocol)
 	n.Links.Handle("GET "+certificatePath, http.HandlerFunc(c.serveCertificate))
 	n.Links.Handle("GET "+secretUsesPath, http.HandlerFunc(c.serveSecretUses))
+	n.Links.Handle("POST "+spentTokensPath, http.HandlerFunc(c.serveSpentToken))
 	n.Serve(c.group, func(err error) {
 		c.failure.Store(&err)
 		_ = n.Links.Close() // ends the sessions

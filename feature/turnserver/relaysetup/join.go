@@ -120,11 +120,12 @@ func (p *plan) planJoin(ctx context.Context, in Invitation, file, dir string) (e
 	return p.validate()
 }
 
-// joinCluster redeems the token unless the relay is a member, and selects the cluster's certificate if the
-// relay has none.
+// joinCluster uses up the token, and selects the cluster's certificate if the relay has none.
 func (p *plan) joinCluster(ctx context.Context, in Invitation, dir string) error {
 	t, err := join.ParseToken(in.Token)
-	if err == nil && !p.isMember {
+	if err == nil && p.isMember {
+		err = dirowner.Run(dir, func() error { return relaycluster.SpendToken(ctx, dir, t) })
+	} else if err == nil {
 		err = dirowner.Run(dir, func() error { return relaycluster.Join(ctx, p.relay, dir, t) })
 	}
 	if err != nil {
