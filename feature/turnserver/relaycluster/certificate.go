@@ -18,6 +18,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
+	"github.com/sotto-edge/sotto/feature/turnserver/standby"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -49,6 +50,18 @@ func (c *Cluster) exposeCertificate() []byte {
 		source = parseSource(saved)
 	}
 	return fmt.Appendf(nil, "%s%s\n%s", sourcePrefix, source, text)
+}
+
+// assessRenewal counts a failing renewal as overdue in the last sixth of the certificate's lifetime. Orders begin
+// in the last third, so half of that time remains for retries.
+func assessRenewal(status tlscert.Status, now time.Time) standby.Renewal {
+	switch {
+	case status.IssuanceError == "":
+		return standby.RenewalWorking
+	case status.NotAfter.Sub(now) < status.NotAfter.Sub(status.NotBefore)/6:
+		return standby.RenewalOverdue
+	}
+	return standby.RenewalFailing
 }
 
 func parseSource(text []byte) node.ID {

@@ -14,9 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/feature/cluster/roster"
+	"github.com/sotto-edge/sotto/feature/turnserver/standby"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
@@ -50,6 +52,26 @@ func TestCertificateFollowsItsSource(t *testing.T) {
 	}
 	if updateCertificate(file, []byte(sourcePrefix+"second\ndamaged")) == nil {
 		t.Error("a damaged certificate was taken")
+	}
+}
+
+func TestRenewalIsOverdueOnlyAfterHalfOfItsTime(t *testing.T) {
+	const day = 24 * time.Hour
+	issued := time.Now()
+	for _, c := range []struct {
+		age     time.Duration
+		failure string
+		want    standby.Renewal
+	}{
+		{80 * day, "", standby.RenewalWorking},
+		{74 * day, "refused", standby.RenewalFailing},
+		{76 * day, "refused", standby.RenewalOverdue},
+		{91 * day, "refused", standby.RenewalOverdue},
+	} {
+		status := tlscert.Status{NotBefore: issued, NotAfter: issued.Add(90 * day), IssuanceError: c.failure}
+		if got := assessRenewal(status, issued.Add(c.age)); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
 	}
 }
 

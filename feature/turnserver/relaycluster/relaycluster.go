@@ -215,6 +215,7 @@ func (c *Cluster) describeProfile() standby.Profile {
 	if c.cfg.Settings.TURN.ServesTLS() && c.cfg.Certificate.Status().Origin != tlscert.OriginSelfSigned {
 		p.CertificateNames = tlscert.Names(c.cfg.Certificate.Leaf())
 		p.CopiesCertificate = c.cfg.Certificate.GetFiles().Cert == CertificateFile(c.cfg.DataDir)
+		p.Renewal = assessRenewal(c.cfg.Certificate.Status(), time.Now())
 	}
 	return p
 }

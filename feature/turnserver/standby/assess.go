@@ -25,7 +25,7 @@ const (
 	Removed           = "removed"
 )
 
-// RenewalRemedy is the remedy for NoRenewal.
+// RenewalRemedy is the remedy for NoRenewal if no relay has a certificate of its own.
 const RenewalRemedy = "run `sotto-turn setup HOST` on the relay whose own floating address HOST leads to, or give a relay a certificate with --cert and --key"
 
 func newProblem(code, remedy, format string, args ...any) admin.RelayProblem {
@@ -62,6 +62,7 @@ func (r *Replicator) Assess() admin.RelayRedundancy {
 		add(newProblem(NoFloatingAddress, "run `sotto-turn setup HOST --floating-address ADDRESS`, or give clients a URL for each relay", "this relay has no floating address"))
 		return out
 	}
+	add(listRenewalProblems(self, connected)...)
 	fixed := self.Allocations
 	for _, own := range self.Addresses {
 		address, problems := r.assessAddress(own, self, connected)
@@ -82,6 +83,22 @@ func (r *Replicator) Assess() admin.RelayRedundancy {
 		add(newProblem(FixedAddress, "point the DNS name and the clients' URLs at the floating address", "this machine's own address, which cannot move, has %s", formatAllocations(fixed)))
 	}
 	return out
+}
+
+// listRenewalProblems returns a problem if this relay's ACME orders fail while another relay gets the challenges.
+func listRenewalProblems(self Profile, connected []peerState) []admin.RelayProblem {
+	own := self.Addresses[0]
+	if self.Renewal == RenewalWorking || own.Held {
+		return nil
+	}
+	for _, peer := range connected {
+		if theirs, _ := peer.findAddress(own.Floating); theirs.Held {
+			return []admin.RelayProblem{newProblem(NoRenewal,
+				"move the address to this relay, which ends its calls over TCP, TLS and DTLS; with keepalived, run `systemctl restart sotto-turn-keepalived` on "+peer.name,
+				"this relay cannot renew the certificate while %s has %s", peer.name, own.Floating)}
+		}
+	}
+	return nil
 }
 
 // assessAddress considers the pairs of relays that include this one, because it knows only of those whether

@@ -33,7 +33,7 @@ const (
 
 // Profile is what a relay tells the others about itself.
 type Profile struct {
-	Addresses []Address `json:"addresses"`
+	Addresses []Address `json:"addresses"` // the relay's own comes first
 	// Credentials and Rules are digests of the settings on which the replay of a record depends.
 	Credentials string `json:"credentials"`
 	Rules       string `json:"rules"`
@@ -43,12 +43,24 @@ type Profile struct {
 	CertificateNames []string `json:"certificateNames,omitempty"`
 	// CopiesCertificate says that the certificate is another relay's, so that this one cannot renew it.
 	CopiesCertificate bool `json:"copiesCertificate,omitempty"`
+	// Renewal is the state of this relay's ACME orders. It is not sent.
+	Renewal Renewal `json:"-"`
 
 	Allocations       int  `json:"allocations"`
 	Limit             int  `json:"limit"` // of allocations
 	Draining          bool `json:"draining,omitempty"`
 	KeepalivedStopped bool `json:"keepalivedStopped,omitempty"`
 }
+
+// Renewal says whether a relay's ACME orders fail, as they do while its host name leads to another relay.
+type Renewal int
+
+// The states of a renewal.
+const (
+	RenewalWorking Renewal = iota // also without ACME
+	RenewalFailing
+	RenewalOverdue // failing, and the certificate expires soon
+)
 
 // Address is a floating address in a relay's settings. The counts are those of turn.FloatingLoad.
 type Address struct {

@@ -77,8 +77,8 @@ func (t takeover) listCallObstacles() (problems []admin.RelayProblem) {
 }
 
 // checkFailback returns why this relay, the candidate, should not take its address back. It stays away to protect
-// newer settings, and calls that it might refuse. Pinned calls yield only to credentials that it has added, once
-// the holder has lacked those for mismatchGrace.
+// newer settings, and calls that it might refuse. Pinned calls yield only to an overdue renewal of its certificate,
+// and to credentials that it has added, once the holder has lacked those for mismatchGrace.
 func (t takeover) checkFailback() error {
 	isIdle, hasNewerCredentials := t.address.Movable+t.address.Pinned == 0, t.credentialsEditor == thisRelay
 	hasOnlyAdded := hasNewerCredentials && t.agreed.isExtendedBy(t.candidate)
@@ -96,7 +96,7 @@ func (t takeover) checkFailback() error {
 			return errors.New(p.Found)
 		}
 	}
-	if t.address.Pinned > 0 && !(hasOnlyAdded && t.isMismatchOld) {
+	if t.address.Pinned > 0 && !(hasOnlyAdded && t.isMismatchOld) && t.candidate.Renewal != RenewalOverdue {
 		return fmt.Errorf("%s has %s that cannot move", t.holderName, formatAllocations(t.address.Pinned))
 	}
 	return nil

@@ -95,6 +95,27 @@ func TestFailbackWithOtherSettings(t *testing.T) {
 	}
 }
 
+func TestPinnedCallDoesNotLetTheCertificateExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		owner := newRelay(t, "owner", "holder", Address{Floating: first})
+		holder := newRelay(t, "holder", "owner", Address{Floating: first, Held: true, Pinned: 1})
+		connect(t, owner, holder, 0, nil)
+		for _, renewal := range []Renewal{RenewalWorking, RenewalFailing, RenewalOverdue} {
+			owner.change(func(p *Profile) { p.Renewal = renewal })
+			holder.change(func(p *Profile) { p.Renewal = renewal })
+			if codes := owner.listCodes(); slices.Contains(codes, NoRenewal) != (renewal != RenewalWorking) {
+				t.Errorf("renewal %d: the owner reports %v", renewal, codes)
+			}
+			if slices.Contains(holder.listCodes(), NoRenewal) {
+				t.Errorf("renewal %d: the holder blames the address", renewal)
+			}
+			if err := owner.CheckPreference(first.IPv4.Local); (err == nil) != (renewal == RenewalOverdue) {
+				t.Errorf("renewal %d: the check of the failback returns %v", renewal, err)
+			}
+		}
+	})
+}
+
 func TestRotationEndsNoPinnedCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		owner := newRelay(t, "owner", "holder", Address{Floating: first})
