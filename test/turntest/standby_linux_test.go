@@ -588,3 +588,32 @@ func TestKeepalivedMovesTheAddress(t *testing.T) {
 	p.standby.PowerOff()
 	awaitMove(p.standby, p.active)
 }
+
+func TestRemovedRelayHoldsNoAddress(t *testing.T) {
+	p := newPair(t)
+	expectRemoved := func(when string) {
+		t.Helper()
+		p.active.AwaitProblems("removed")
+		if status, _ := p.active.FetchPage("/readyz?hold=" + floatingIP); status == http.StatusOK {
+			t.Errorf("%s, the removed relay may keep the address", when)
+		}
+	}
+	must.Succeed(t, p.active.Process.Stop())
+	p.standby.Ctl("turn", "remove-relay", p.active.Name)
+	p.active.Start() // its machine still has the address
+	expectRemoved("after a member has refused it")
+	must.Succeed(t, p.standby.Process.Stop(), p.active.Process.Stop())
+	p.active.Start()
+	expectRemoved("after a restart without the members")
+}
+
+func TestMemberSpendsAnInvitation(t *testing.T) {
+	p := newPair(t)
+	invitation := p.active.Invite()
+	p.standby.Join(invitation)
+	for _, r := range []*relaylab.Relay{p.standby, p.AddRelay("third")} {
+		if code, out := r.TryJoin(invitation); code == 0 || !strings.Contains(out, "already used") {
+			t.Errorf("%s has joined with a used invitation: exit code %d\n%s", r.Name, code, out)
+		}
+	}
+}

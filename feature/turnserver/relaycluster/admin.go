@@ -64,9 +64,10 @@ func (c *Cluster) listFaults(context.Context) []health.Fault {
 // Subject names the fault of a cluster, and its line in doctor.
 const Subject = "standby"
 
-// CheckHold implements admin.RelayCluster. A removed relay keeps the addresses that it has, and takes no other.
+// CheckHold implements admin.RelayCluster. A removed relay gives up its addresses, because no member would take
+// one from it, and its secrets and rules no longer follow the cluster's.
 func (c *Cluster) CheckHold(local netip.Addr) error {
-	if c.isRemoved() && !c.hasAddress(local) {
+	if c.isRemoved() {
 		return gossip.ErrRemoved
 	}
 	return c.replicator.CheckHold(local)

@@ -44,10 +44,13 @@ func IsMember(ctx context.Context, dataDir string, t join.Token) (bool, error) {
 	if err != nil {
 		return false, nil // joining replaces the damaged files
 	}
+	if n.Roster.Removed(n.Identity.KeyID()) {
+		return false, nil
+	}
 	n.OpenOffline()
 	defer n.Links.Close()
 	if n.Identity.Authority().Pin() != t.Pin {
-		if len(n.Members.List()) > 1 && !n.Roster.Removed(n.Identity.KeyID()) {
+		if len(n.Members.List()) > 1 {
 			return false, errors.New("this relay is a member of another cluster: run `sotto-turn setup undo` first")
 		}
 		return false, nil

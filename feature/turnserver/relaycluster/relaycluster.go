@@ -29,6 +29,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
+	"github.com/sotto-edge/sotto/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/feature/turnserver/standby"
 	"github.com/sotto-edge/sotto/internal/net/budget"
@@ -85,13 +86,16 @@ func Open(cfg Config) *Cluster {
 		} else {
 			c.node.Store(n)
 			name = n.Identity.Name()
+			if n.Roster.Removed(n.Identity.KeyID()) {
+				c.failure.Store(&gossip.ErrRemoved)
+			}
 		}
 	}
 	c.replicator = standby.New(standby.Config{
 		Name: string(name), Store: cfg.Relay.GetRecords(), Describe: c.describeProfile, CountReceived: cfg.Relay.CountReceived, ListPeers: c.listPeers,
 		IsStopping: cfg.Relay.GetRunning().IsStopping, AgreementFile: filepath.Join(c.dir, "agreed-settings.json"), Log: cfg.Log,
 	})
-	if n := c.node.Load(); n != nil {
+	if n := c.node.Load(); n != nil && !c.isRemoved() {
 		if err := c.serve(n); err != nil {
 			c.failure.Store(&err)
 		}
@@ -127,6 +131,9 @@ func (c *Cluster) serve(n *membership.Node) error {
 	n.Links.Handle("GET "+secretUsesPath, http.HandlerFunc(c.serveSecretUses))
 	n.Links.Handle("POST "+spentTokensPath, http.HandlerFunc(c.serveSpentToken))
 	n.Serve(c.group, func(err error) {
+		if errors.Is(err, gossip.ErrRemoved) {
+			c.saveRemoval(n)
+		}
 		c.failure.Store(&err)
 		_ = n.Links.Close() // ends the sessions
 	})
@@ -134,6 +141,19 @@ func (c *Cluster) serve(n *membership.Node) error {
 	c.group.Go("relay dialer", func(ctx context.Context) error { return c.followMembers(ctx, n) })
 	cfg.Log.Info("relay cluster port opened", "cluster", n.ClusterID(), "relay", n.Identity.Name(), "address", n.Members.Self().Link)
 	return nil
+}
+
+// saveRemoval marks this relay as removed in its own roster, because the members that have refused it may be
+// down at its next start.
+func (c *Cluster) saveRemoval(n *membership.Node) {
+	err := n.Roster.Update(func(s roster.State) (roster.State, error) {
+		self, _ := s.Find(n.Identity.KeyID()) // saving fails if it is missing
+		self.Removed = true
+		return s.With(self), nil
+	})
+	if err != nil {
+		c.cfg.Log.Error("the removal of this relay was not saved; run `sotto-turn setup undo`", "err", err)
+	}
 }
 
 func (c *Cluster) acceptSessions(ctx context.Context, n *membership.Node, l *link.Listener) error {
