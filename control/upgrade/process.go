@@ -44,7 +44,7 @@ type Process struct {
 	serverEnd, supervisorEnd *net.UnixConn
 
 	successorPID atomic.Int64    // set by HandOver
-	lateSignals  chan os.Signal  // received since then
+	lateSignals  chan os.Signal  // received since then, except for SIGHUP
 	signalled    context.Context // ends on SIGINT or SIGTERM
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -65,6 +66,7 @@ type Successor struct {
 	serving bool // since HandOver: it has the meetings and is never killed
 
 	describeState func() map[string]string // may be nil
+	hangups       chan os.Signal           // received since its start, and so perhaps after it has read the configuration
 }
 
 // StartSuccessor runs the file that is now at this process's path, with the same arguments and
@@ -86,12 +88,14 @@ func (p *Process) StartSuccessor(ctx context.Context, in Inheritance) (*Successo
 	cmd.Env, cmd.ExtraFiles = append(os.Environ(), predecessorVariable+"=3"), []*os.File{theirs}
 	cmd.SysProcAttr = new(syscall.SysProcAttr)
 	capability.Pass(capability.All, cmd.SysProcAttr)
+	s := &Successor{cmd: cmd, channel: &channel{conn: conn}, describeState: in.DescribeState, hangups: make(chan os.Signal, 1)}
+	signal.Notify(s.hangups, syscall.SIGHUP)
 	err = cmd.Start()
 	_ = theirs.Close() // the successor has its own
 	if err != nil {
+		signal.Stop(s.hangups)
 		return nil, errors.Join(fmt.Errorf("start the new process: %w", err), conn.Close())
 	}
-	s := &Successor{cmd: cmd, channel: &channel{conn: conn}, describeState: in.DescribeState}
 	ready, err := s.exchange(ctx, func() error { return p.sendInheritance(s.channel, in) })
 	if err != nil {
 		return nil, err
@@ -142,9 +146,15 @@ func (p *Process) sendInheritance(c *channel, in Inheritance) error {
 	return c.send(message{Kind: kindHello, Settings: in.Settings}, nil)
 }
 
-// HandOver makes the successor the process that the supervisor watches.
+// HandOver makes the successor the process that the supervisor watches. It passes on any SIGHUP since the
+// successor's start, so that no reload is lost.
 func (p *Process) HandOver(s *Successor) error {
-	signal.Notify(p.lateSignals, forwardedSignals...)
+	signal.Notify(p.lateSignals, slices.DeleteFunc(slices.Clone(forwardedSignals), func(s os.Signal) bool { return s == syscall.SIGHUP })...)
+	go func() { // for the life of the process
+		for hangup := range s.hangups {
+			_ = s.cmd.Process.Signal(hangup) // fails only if the server is gone
+		}
+	}()
 	s.serving = true
 	p.successorPID.Store(int64(s.PID()))
 	if _, err := p.serverEnd.Write(binary.BigEndian.AppendUint32(nil, uint32(s.PID()))); err != nil {
@@ -222,6 +232,7 @@ func (u undelivered) Unwrap() []error { return []error{u.error, ErrNotDelivered}
 
 // Kill ends the successor and waits until it is gone. It may be called twice.
 func (s *Successor) Kill() {
+	signal.Stop(s.hangups)
 	if s.cmd.ProcessState == nil {
 		_ = s.cmd.Process.Kill() // it may have exited
 		_ = s.cmd.Wait()         // ProcessState says how

@@ -16,14 +16,22 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
-const serverVariable = "UPGRADE_TEST_SERVER"
+const (
+	serverVariable = "UPGRADE_TEST_SERVER"
+	// reloadingServer is the value of serverVariable that selects reloadDuringUpgrade.
+	reloadingServer = "reloading"
+)
 
 func TestMain(m *testing.M) {
 	if os.Getenv(serverVariable) == "" {
 		os.Exit(m.Run())
 	}
 	ctx, _ := run.UntilSignal(context.Background())
-	err := Main(ctx, serveForTest)
+	serve := serveForTest
+	if os.Getenv(serverVariable) == reloadingServer {
+		serve = reloadDuringUpgrade
+	}
+	err := Main(ctx, serve)
 	if status, ok := errors.AsType[ExitStatus](err); ok {
 		os.Exit(int(status))
 	}
@@ -135,6 +143,44 @@ func TestOriginalProcessStandsForTheServer(t *testing.T) {
 				t.Errorf("exit status %d, want %d", got, tc.status)
 			}
 		})
+	}
+}
+
+// reloadDuringUpgrade gets SIGHUP after its successor has started. The successor fails unless it gets that too.
+func reloadDuringUpgrade(ctx context.Context, p *Process) error {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	if predecessor := p.Predecessor(); predecessor != nil {
+		if err := predecessor.Follow(ctx, "test", emptyHandler{}); err != nil {
+			return err
+		}
+		select {
+		case <-hangups:
+			return nil
+		case <-time.After(20 * time.Second):
+			return errors.New("the successor has not reloaded")
+		}
+	}
+	successor, err := p.StartSuccessor(ctx, Inheritance{})
+	if err == nil {
+		err = syscall.Kill(os.Getpid(), syscall.SIGHUP)
+	}
+	if err != nil {
+		return err
+	}
+	<-hangups
+	if err := p.HandOver(successor); err != nil {
+		return err
+	}
+	_, err = successor.Do(ctx, Finish, nil)
+	return err
+}
+
+func TestReloadDuringAnUpgradeReachesTheSuccessor(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd.Env = append(os.Environ(), serverVariable+"="+reloadingServer)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, output)
 	}
 }
 
