@@ -267,6 +267,15 @@ func readPeers(s *settings, o option) error {
 	if o.name == "allowed-peer-ip" {
 		list = &s.allow
 	}
+	const openBound = "coturn reads 0.0.0.0 and :: as no bound at all, in either address family"
+	switch open := expandOpenRange(o.word()); {
+	case open == nil:
+	case list == &s.allow: // the wider range would open private networks and this machine
+		s.note(o.name, Differs, "%s; Sotto opens only the addresses that are written, so add any others to turn.allow_peers", openBound)
+	default:
+		networks, err = open, nil
+		s.note(o.name, Differs, "%s, so turn.deny_peers closes more than is written; remove what you did not mean to close", openBound)
+	}
 	// In deny_peers, an IPv4-mapped network would close the IPv4 peers themselves.
 	plain := slices.DeleteFunc(slices.Clone(networks), func(p netip.Prefix) bool { return p.Addr().Is4In6() })
 	if len(plain) < len(networks) {

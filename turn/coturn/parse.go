@@ -98,16 +98,44 @@ func parseRange(text string) ([]netip.Prefix, error) {
 	if p, err := netip.ParsePrefix(text); err == nil {
 		return []netip.Prefix{p.Masked()}, nil
 	}
+	first, last, err := parseBounds(text)
+	if err != nil || first.Is4() != last.Is4() || last.Less(first) {
+		return nil, fmt.Errorf("%q: want an address, or an ascending range such as 10.0.0.0-10.255.255.255", text)
+	}
+	return splitRange(first, last), nil
+}
+
+// expandOpenRange returns the networks that coturn matches for a range with an unspecified bound, or nil if they are
+// no more than the range says. coturn takes such a bound for none, and sorts all IPv4 addresses before IPv6.
+func expandOpenRange(text string) []netip.Prefix {
+	first, last, err := parseBounds(text)
+	all4, all6 := netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0)
+	switch {
+	case err != nil || first.Is4() != last.Is4():
+	case first.IsUnspecified() && last.IsUnspecified():
+		return []netip.Prefix{all4, all6}
+	case first.IsUnspecified() && last.Is6():
+		return append([]netip.Prefix{all4}, splitRange(all6.Addr(), last)...)
+	case last.IsUnspecified() && first.Is4():
+		return append(splitRange(first, findLastAddress(all4)), all6)
+	case last.IsUnspecified():
+		return splitRange(first, findLastAddress(all6))
+	}
+	return nil
+}
+
+func parseBounds(text string) (first, last netip.Addr, _ error) {
 	from, to, isRange := strings.Cut(text, "-")
 	if !isRange {
 		to = from
 	}
 	first, errFirst := parseAddress(from)
 	last, errLast := parseAddress(to)
-	if errFirst != nil || errLast != nil || first.Is4() != last.Is4() || last.Less(first) {
-		return nil, fmt.Errorf("%q: want an address, or an ascending range such as 10.0.0.0-10.255.255.255", text)
-	}
-	var out []netip.Prefix
+	return first, last, errors.Join(errFirst, errLast)
+}
+
+// splitRange returns the networks that make up an ascending range of one family.
+func splitRange(first, last netip.Addr) (out []netip.Prefix) {
 	for {
 		p := netip.PrefixFrom(first, first.BitLen())
 		for p.Bits() > 0 {
@@ -120,7 +148,7 @@ func parseRange(text string) ([]netip.Prefix, error) {
 		out = append(out, p)
 		end := findLastAddress(p)
 		if end == last {
-			return out, nil
+			return out
 		}
 		first = end.Next()
 	}

@@ -78,6 +78,9 @@ func (s *settings) writeListeners(d *document) error {
 	}
 
 	plain, secure := s.listListenAddresses(plainPort), s.listListenAddresses(tlsPort)
+	if slices.Contains(s.listen, netip.IPv4Unspecified()) && !slices.Contains(s.listen, netip.IPv6Unspecified()) {
+		s.note("listening-ip", Differs, "Sotto listens on the IPv6 addresses too if the address is 0.0.0.0; to avoid that, name each address in turn.listen and turn.additional_listen")
+	}
 	for _, a := range s.auxiliary {
 		plain = appendNew(plain, a)
 	}
