@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/sotto-edge/sotto/feature/turnserver"
-	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 )
 
 // allowMediaServers lets clients reach the media servers on this machine.
@@ -25,11 +23,13 @@ func (p *plan) allowMediaServers(context.Context) error {
 // selectPeers applies --media-ports. Without that flag it opens the ports of the servers, or only suggests
 // them if the operator has written a peer policy for this relay.
 func (p *plan) selectPeers(m turnserver.Machine, servers []mediaServer) error {
-	var detected []string
+	var detected, unknown []string
 	for _, s := range servers {
 		p.report("Media server", "%s: UDP %s", s.description, cmp.Or(s.ports, "ports unknown"))
 		if s.ports != "" {
 			detected = append(detected, s.ports)
+		} else {
+			unknown = append(unknown, s.whyUnknown)
 		}
 	}
 	ports := p.MediaPorts
@@ -37,8 +37,8 @@ func (p *plan) selectPeers(m turnserver.Machine, servers []mediaServer) error {
 	if hasPolicy := p.file.Get("turn.allow_peers") != nil || len(p.relay.TURN.DenyPeers) > 0; len(ports) == 0 && (!hasPolicy || p.isImported && !isSet) {
 		const ask = "nothing was changed: %s; pass --media-ports with the UDP ports of the media server on this machine, or with none"
 		switch {
-		case len(detected) < len(servers):
-			return fmt.Errorf(ask, "Janus may use any port until you set rtp_port_range in janus.jcfg")
+		case len(unknown) > 0:
+			return fmt.Errorf(ask, unknown[0])
 		case len(detected) == 0 && p.isImported: // coturn needs no option to reach its own machine, so its file cannot tell
 			return fmt.Errorf(ask, "coturn can relay to every port of this machine, but this relay only to those that you name")
 		}
@@ -63,36 +63,4 @@ func (p *plan) selectPeers(m turnserver.Machine, servers []mediaServer) error {
 		p.report("", "to open just the media ports above, run setup again with --media-ports %s", strings.Join(detected, ","))
 	}
 	return nil
-}
-
-type mediaServer struct {
-	description string
-	ports       string // empty: unknown
-}
-
-var (
-	janusRange = lazyregexp.New(`(?m)^[^#/\n]*\brtp_port_range\s*[=:]\s*"(\d+-\d+)"`)
-	// videobridge.ice.udp.port, in nested or dotted HOCON.
-	bridgePort = lazyregexp.New(`(?m)^[^#/\n]*\budp(?:\.|\s*[=:]?\s*\{(?:[^}]*\n)?\s*)port\s*[=:]\s*(\d+)`)
-)
-
-func findMediaServers(root fs.FS) (found []mediaServer) {
-	if text, err := fs.ReadFile(root, "etc/jitsi/videobridge/jvb.conf"); err == nil {
-		found = append(found, mediaServer{"Jitsi Videobridge", "10000"})
-		if m := bridgePort().FindSubmatch(text); m != nil {
-			found[0].ports = string(m[1])
-		}
-	}
-	for _, prefix := range []string{"", "usr/local/", "opt/janus/"} {
-		text, err := fs.ReadFile(root, prefix+"etc/janus/janus.jcfg")
-		if err != nil {
-			continue
-		}
-		if m := janusRange().FindSubmatch(text); m != nil {
-			found = append(found, mediaServer{"Janus", string(m[1])})
-		} else {
-			found = append(found, mediaServer{description: "Janus"})
-		}
-	}
-	return found
 }

@@ -44,7 +44,7 @@ func TestPeersAfterImport(t *testing.T) {
 			var report strings.Builder
 			p.isImported = run == 0
 			p.Config = Config{MediaPorts: strings.Fields(c.ports), Stderr: &report}
-			must.Succeed(t, p.selectPeers(m, []mediaServer{{"Jitsi Videobridge", "10000"}}))
+			must.Succeed(t, p.selectPeers(m, []mediaServer{{description: "Jitsi Videobridge", ports: "10000"}}))
 			if got := strings.Join(p.relay.TURN.AllowPeers, " "); got != c.entries || !strings.Contains(report.String(), c.report) {
 				t.Errorf("%q, run %d: entries %q, report:\n%s", c, run, got, &report)
 			}

@@ -70,10 +70,20 @@ func TestMediaServerPorts(t *testing.T) {
 		{bridgeFile, "http-servers { public { port = 9090 } }", "10000"},
 		{bridgeFile, "ice {\n udp {\n  # port = 1\n  port = 10001\n }\n tcp {\n port = 443 } }", "10001"},
 		{bridgeFile, "# videobridge.ice.udp.port=1\nvideobridge.ice.udp.port=10002", "10002"},
+		{bridgeFile, "ice { udp { port = 1 } }\nice { udp { port = 2 } }\nice.udp.port = \"3\" // ice.udp.port = 4", "3"},
+		{bridgeFile, "url = \"http://a/*\", udp { a = 1, port = 5, mapped-port = 6 }", "5"},
+		{bridgeFile, "ice.udp.port = 1\ninclude \"custom.conf\"\ninclude \"missing.conf\"", "10003"},
+		{bridgeFile, "include required(file(\"/etc/jitsi/videobridge/custom.conf\"))", "10003"},
+		{bridgeFile, "include \"custom.conf\"\nice.udp.port = 1\n# include \"custom.conf\"", "1"},
+		{bridgeFile, "ice.udp.port = 1\ninclude \"jvb.conf\"\ninclude \"jvb.conf\"", "1"},
+		{bridgeFile, "ice.udp.port = 1\nice.udp.port = ${?JVB_PORT}", ""},
+		{janusFile, "/* old:\nrtp_port_range = \"1024-65535\"\n*/", ""},
+		{janusFile, "/*\nrtp_port_range = \"1024-65535\"\n*/ rtp_port_range = \"1-2\"", "1-2"},
+		{janusFile, "# plugins/*\npath = \"a/*\"\nrtp_port_range = \"1-2\"\n/* end */", "1-2"},
 		{janusFile, `media: { rtp_port_range = "20000-20100" }`, "20000-20100"},
 		{janusFile, "\t#rtp_port_range = \"20000-40000\"", ""},
 	} {
-		got := findMediaServers(fstest.MapFS{c.file: {Data: []byte(c.text)}, "proc/sys/net/ipv4/ip_local_port_range": {Data: []byte("32768\t60999\n")}})
+		got := findMediaServers(fstest.MapFS{c.file: {Data: []byte(c.text)}, "etc/jitsi/videobridge/custom.conf": {Data: []byte("ice.udp.port = 10003")}})
 		if len(got) != 1 || got[0].ports != c.want {
 			t.Errorf("%q: got %v, want %s", c.text, got, c.want)
 		}
