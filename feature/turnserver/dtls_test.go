@@ -89,3 +89,20 @@ func TestEmptyFragmentsAreChargedAtTheirCost(t *testing.T) {
 		}
 	}
 }
+
+func FuzzIsHandshakeRecord(f *testing.F) {
+	const contentTypeHandshake, headerSize = 22, 13 // RFC 6347 §4.1
+	handshake := dtlsrecord.BuildWithoutStart()
+	if !isHandshakeRecord(handshake) {
+		f.Fatal("a handshake record is refused")
+	}
+	f.Add(handshake)
+	f.Add(handshake[:headerSize-1])
+	f.Add(append([]byte{23}, handshake[1:]...)) // application data
+	f.Add(append([]byte{25}, handshake[1:]...)) // a connection ID (RFC 9146)
+	f.Fuzz(func(t *testing.T, datagram []byte) {
+		if isHandshakeRecord(datagram) && (len(datagram) < headerSize || datagram[0] != contentTypeHandshake) {
+			t.Errorf("%x opens an association", datagram)
+		}
+	})
+}

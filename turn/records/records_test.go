@@ -298,6 +298,31 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
+func FuzzDecodePeerBody(f *testing.F) {
+	sent, received := stamp{wall: time.Unix(1_800_000_000, 0)}, stamp{wall: time.Unix(1_700_000_000, 0)}
+	encodeBody := func(now stamp, r *Record) []byte {
+		b := encode(now, r)
+		return b[headerSize : len(b)-checksumSize]
+	}
+	live := encodeBody(sent, makeRecord("a", 1, sent.wall))
+	f.Add(live)
+	f.Add(live[:len(live)/2])
+	f.Add(encodeBody(sent, &Record{ID: "a", State: Terminated, KeepUntil: sent.wall.Add(time.Hour)}))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		r, err := decodePeerBody(body, received.wall)
+		if err != nil || len(body) > maxBodySize/2 {
+			return
+		}
+		if r.Expires.After(received.wall.Add(MaxLifetime)) || r.KeepUntil.After(received.wall.Add(terminationRetention)) {
+			t.Fatalf("it expires at %v, and is kept until %v", r.Expires, r.KeepUntil)
+		}
+		again := encodeBody(received, r)
+		if next, err := decodePeerBody(again, received.wall); err != nil || !bytes.Equal(encodeBody(received, next), again) {
+			t.Fatalf("%+v changes when it is sent on: %v", r, err)
+		}
+	})
+}
+
 func BenchmarkEncode(b *testing.B) {
 	now := stampEncoding()
 	r, buffer := makeRecord("a_0123456789abcdef", 1, now.wall), []byte(nil)

@@ -119,3 +119,19 @@ func TestLeaveDeletesAnACMEKeyThatOthersHave(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParseSource(f *testing.F) {
+	for _, seed := range []string{"", sourcePrefix, sourcePrefix + "first\n-----BEGIN CERTIFICATE-----\n", "\n" + sourcePrefix + "second\n"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		source := parseSource(text)
+		line := []byte(sourcePrefix + string(source))
+		if source != "" && !bytes.HasPrefix(text, line) || bytes.ContainsRune(line, '\n') {
+			t.Errorf("the source %q is not from the first line", source)
+		}
+		if again := parseSource(slices.Concat(line, []byte("\n"), text)); again != source {
+			t.Errorf("the source %q becomes %q when the text is passed on", source, again)
+		}
+	})
+}
