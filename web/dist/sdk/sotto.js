@@ -10297,6 +10297,9 @@ var iE = 4e3, aE = 3, oE = 1500, sE = 500, cE = 600, lE = {
 						r && hx(r) && t.reason !== "moved" && !t.resuming && !t.sentBack && e.went(r.name, t.reason === "removed");
 						break;
 					}
+					case "breakoutMember":
+						t.removed && t.room !== n.breakout && e.went(t.member.name, !0);
+						break;
 					case "role":
 						t.role === n.role ? e.linksReset?.() : e.role(t.role);
 						break;

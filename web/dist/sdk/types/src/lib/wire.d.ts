@@ -2086,6 +2086,8 @@ export interface BreakoutMemberChangedEvent {
     member: BreakoutMember;
     /** The member has left the meeting. */
     left?: boolean;
+    /** With left: whether the member was removed, or has lost its access to the meeting. */
+    removed?: boolean;
 }
 /**
  * MovedEvent reports that the client is now in another breakout room or in the main room, and exchanges media and chat

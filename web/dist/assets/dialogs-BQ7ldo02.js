@@ -1,0 +1,1 @@
+export{t}from"./dialogs-B6J9Jmwe.js";

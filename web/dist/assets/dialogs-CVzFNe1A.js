@@ -1,1 +1,0 @@
-export{t}from"./dialogs-itEi1l-8.js";

@@ -1,0 +1,1 @@
+export{n as sendStoredChanges}from"./leases-RG9C93SH.js";

@@ -1,1 +1,0 @@
-export{t as confirmSignOut,n as signOut}from"./signout-7qeroSCi.js";
