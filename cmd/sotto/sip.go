@@ -3,8 +3,10 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
@@ -23,7 +25,7 @@ type sipCommand struct {
 	Serve   sipServe   `cmd:"" default:"withargs" help:"Run a gateway that connects to sip.server_url."`
 	Backup  sipBackup  `cmd:"" help:"Write the gateway's settings, CDRs and key to an encrypted file. The gateway may be running."`
 	Restore sipRestore `cmd:"" help:"Restore a backup of the gateway, or verify it (--verify)."`
-	Key     sipKey     `cmd:"" help:"Print the key of the gateway's database, for sip.secret_key of a gateway on another machine."`
+	Key     sipKey     `cmd:"" help:"Print the key of the gateway's database, for sip.secret_key of a gateway on another machine, or replace it (--replace)."`
 	Child   sipChild   `cmd:"" hidden:"" help:"Run the gateway of a server on this machine. The server starts this."`
 }
 
@@ -98,13 +100,22 @@ func (c sipRestore) Run(env environment) error {
 	return c.restore(env, backups.TargetOf(gateway).AssignNode(data))
 }
 
-type sipKey struct{ sipLocation }
+type sipKey struct {
+	sipLocation
+	Replace     bool   `help:"Encrypt the database under a new key, and print no key. Every gateway of the database must be stopped."`
+	PreviousKey string `type:"existingfile" placeholder:"FILE" help:"With --replace, after you have changed sip.secret_key: file with its previous value."`
+}
 
 // Run prints the key, which it decrypts if the machine's keys are protected.
 func (c sipKey) Run(env environment) error {
 	cfg, dir, err := c.Load(env)
 	if err != nil {
 		return err
+	}
+	if c.Replace {
+		return c.replaceKey(env, dir, cfg.SIP)
+	} else if c.PreviousKey != "" {
+		return errors.New("sip: --previous-key needs --replace")
 	}
 	key := []byte(cfg.SIP.SecretKey + "\n")
 	if cfg.SIP.SecretKey == "" {
@@ -118,4 +129,21 @@ func (c sipKey) Run(env environment) error {
 	exposure.Warn(env.Err, "the key", exposure.Stdout)
 	_, err = env.Out.Write(key)
 	return err
+}
+
+func (c sipKey) replaceKey(env environment, dir string, settings config.SIP) (err error) {
+	var previous []byte
+	if c.PreviousKey != "" {
+		if previous, err = os.ReadFile(c.PreviousKey); err != nil {
+			return err
+		}
+	}
+	if _, err := os.Stat(dir); err != nil { // root must not create it
+		return fmt.Errorf("sip: no gateway has run here: %w", err)
+	}
+	if err := dirowner.Run(dir, func() error { return sipserver.ReplaceKey(context.Background(), dir, settings, previous) }); err != nil {
+		return err
+	}
+	fmt.Fprintln(env.Out, "The database is encrypted under the new key. Give that key to any other gateway of this database before you start it.")
+	return nil
 }

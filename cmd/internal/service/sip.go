@@ -14,7 +14,7 @@ import (
 func SIPData(dir, database string) *supervisor.Data {
 	return &supervisor.Data{
 		Name: "sip", Dir: dir, Database: database, Domains: sipstore.Domains(), Optional: true,
-		Files: []string{datadir.SIPSecretKey, "tls"}, NodeFiles: []string{datadir.SIPServiceKey},
+		Files: []string{datadir.SIPSecretKey, datadir.SIPNextSecretKey, "tls"}, NodeFiles: []string{datadir.SIPServiceKey},
 	}
 }
 

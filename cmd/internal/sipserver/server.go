@@ -5,7 +5,6 @@ package sipserver
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -17,7 +16,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -34,7 +32,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/feature/sip/store"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
-	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -247,7 +244,7 @@ func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (data
 	var undecoded []byte
 	if secret == "" {
 		source = filepath.Join(p.Dir, datadir.SIPSecretKey)
-		if secret, err = secretfile.LoadLine(source, func() string { return id.Secret() + id.Secret() }); err != nil {
+		if secret, err = secretfile.LoadLine(source, generateSecret); err != nil {
 			return nil, err
 		}
 		undecoded, _ = secretfile.Read(source) // it has just been read
@@ -263,11 +260,16 @@ func (p *process) openStore(ctx context.Context, marker lossmarker.Marker) (data
 			return marker.Open(ctx, p.Log, open)
 		},
 	}
-	// Up to version 1.2.0, a file's byte order mark and inner CRs were part of the key.
-	for _, form := range slices.Compact([]string{secret, strings.ReplaceAll(secret, "\n", "\r\n"), cmp.Or(strings.TrimSpace(string(undecoded)), secret)}) {
-		cfg.Key = sha256.Sum256([]byte("sotto sip secrets\x00" + form))
+	for _, cfg.Key = range deriveKeys(secret, undecoded) {
 		if database, err = store.Open(ctx, cfg); !errors.Is(err, store.ErrWrongKey) {
 			return database, err
+		}
+	}
+	if p.settings.SecretKey == "" { // a replacement of the key may have been interrupted after its transaction
+		if failure := applyNextKey(ctx, cfg); failure == nil {
+			return p.openStore(ctx, marker)
+		} else if !errors.Is(failure, errNoNextKey) {
+			err = failure
 		}
 	}
 	return nil, fmt.Errorf("%w: check %s", err, source)

@@ -74,10 +74,12 @@ func (t *PeerTable) Read(ctx context.Context, owners []string) ([]Peer, error) {
 
 // Seal encrypts a message for the gateways of this database, and binds it to a label.
 func (t *PeerTable) Seal(label string, message []byte) []byte {
-	return t.aead.Seal(nil, nil, message, []byte("peer\x00"+label))
+	return t.aead.Seal(nil, nil, message, labelPeerMessage(label))
 }
 
 // Open reverses Seal.
 func (t *PeerTable) Open(label string, sealed []byte) ([]byte, error) {
-	return t.aead.Open(nil, nil, sealed, []byte("peer\x00"+label))
+	return t.aead.Open(nil, nil, sealed, labelPeerMessage(label))
 }
+
+func labelPeerMessage(label string) []byte { return []byte("peer\x00" + label) }

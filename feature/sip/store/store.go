@@ -13,7 +13,6 @@ package store
 
 import (
 	"context"
-	"crypto/aes"
 	"crypto/cipher"
 	"embed"
 	"encoding/json"
@@ -41,7 +40,7 @@ var (
 	ErrNotFound = errors.New("not found")
 	ErrInvalid  = errors.New("invalid")
 	ErrConflict = errors.New("conflict")
-	ErrWrongKey = errors.New("sip store: the secrets key is not the one that the database was created with")
+	ErrWrongKey = errors.New("sip store: the secrets key is not the one that encrypts the database")
 )
 
 //go:embed migrations
@@ -99,18 +98,11 @@ type Store struct {
 
 // Open opens or creates the database and loads the settings. If it starts from a local copy instead, it
 // keeps trying until the context ends.
-func Open(ctx context.Context, cfg Config) (*Store, error) {
+func Open(ctx context.Context, cfg Config) (_ *Store, err error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	block, err := aes.NewCipher(cfg.Key[:])
-	if err != nil {
-		return nil, fmt.Errorf("sip store: %w", err)
-	}
-	s := &Store{owner: newOwner(cfg), shared: db.Remote(cfg.Database), retention: cfg.Retention, log: cfg.Log}
-	if s.aead, err = cipher.NewGCMWithRandomNonce(block); err != nil {
-		return nil, fmt.Errorf("sip store: %w", err)
-	}
+	s := &Store{aead: newCipher(cfg.Key), owner: newOwner(cfg), shared: db.Remote(cfg.Database), retention: cfg.Retention, log: cfg.Log}
 	if cfg.GuardOpen == nil {
 		cfg.GuardOpen = func(_ context.Context, open func() error) error { return open() }
 	}
@@ -210,6 +202,14 @@ func (s *Store) loadSnapshot(tx *db.Tx) (*Snapshot, error) {
 	if _, err := s.aead.Open(nil, nil, check, []byte(keyCheckLabel)); err != nil {
 		return nil, ErrWrongKey
 	}
+	rows, err := readSettingRows(tx)
+	if err != nil {
+		return nil, err
+	}
+	return decodeSettings(s.aead, revision, rows)
+}
+
+func readSettingRows(tx *db.Tx) ([]*settingRow, error) {
 	rows, err := db.All(tx, selectSettings, nil, func(r db.Row) (*settingRow, error) {
 		row := new(settingRow)
 		return row, r.Scan(&row.kind, &row.name, &row.body, &row.secret)
@@ -219,7 +219,7 @@ func (s *Store) loadSnapshot(tx *db.Tx) (*Snapshot, error) {
 	}
 	// PostgreSQL's ORDER BY depends on the collation.
 	slices.SortFunc(rows, compareRows)
-	return decodeSettings(s.aead, revision, rows)
+	return rows, nil
 }
 
 func decodeSettings(aead cipher.AEAD, revision int64, rows []*settingRow) (*Snapshot, error) {

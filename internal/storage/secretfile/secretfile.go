@@ -32,7 +32,8 @@ const repairAdvice = "only root and the service can decrypt it, on the machine t
 func HasSecretName(path string) bool {
 	name := filepath.Base(path)
 	// The state of a full backup has the key of its test restores, and the backup has the other secrets.
-	return isSeedName(name) || strings.Contains(name, "certificate-key.pem") || name == "secret-key" || strings.HasSuffix(name, "-full.json")
+	return isSeedName(name) || strings.Contains(name, "certificate-key.pem") || strings.TrimSuffix(name, ".next") == "secret-key" ||
+		strings.HasSuffix(name, "-full.json")
 }
 
 func isSeedName(name string) bool {

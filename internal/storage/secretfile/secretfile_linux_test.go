@@ -36,6 +36,7 @@ func TestOnlySecretsOfProtectedDirectoriesAreEncrypted(t *testing.T) {
 		{"search.candidate", seed, true},
 		{"certificate-key.pem.example.org", "PEM", true},
 		{"secret-key", "text", true},
+		{"secret-key.next", "text", true},
 		{"backup/01-full.json", "{}", true},
 		{"backup/01-status.json", "{}", false},
 		{"certificate.pem", "PEM", false},
