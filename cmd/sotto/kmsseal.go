@@ -19,7 +19,7 @@ type kmsLocationFlags struct {
 type newSealFlags struct {
 	NewShares  string `xor:"new" required:"" help:"Seal with shares. 3/5 prints five shares, any three of which unseal." placeholder:"THRESHOLD/TOTAL"`
 	NewSealKey string `xor:"new" required:"" help:"Seal with a new key file, which must be outside the data directory. If the keys are protected, <data>-seal/key becomes a systemd credential instead." placeholder:"FILE"`
-	NewModule  string `xor:"new" required:"" help:"Seal with a hardware module: the command line of sotto-hsm, split at spaces." placeholder:"COMMAND"`
+	NewModule  string `xor:"new" required:"" help:"Seal a standalone KMS with a hardware module: the command line of sotto-hsm, split at spaces." placeholder:"COMMAND"`
 }
 
 // warnOfExposure warns if the new seal is on the disk of a protected machine.

@@ -56,7 +56,9 @@ func (m Machine) installKey(ctx context.Context, dir string) (written bool, err 
 			return false, err
 		}
 		_, _ = rand.Read(key[:]) // it never fails
-		err = credential.Store(ctx, key[:])
+		if err = credential.Store(ctx, key[:]); err == nil {
+			err = os.RemoveAll(locateRetiredMarker(dir))
+		}
 	}
 	if err != nil {
 		return false, err

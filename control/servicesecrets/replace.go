@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
@@ -20,9 +21,27 @@ func locateNextCredential(dir string) systemd.Credential {
 	return next
 }
 
-// isKeyRetired reports whether the recovery copy is not for the current seal key, or a replacement is
-// unfinished. The former seal key and an image of the disk would otherwise reveal every later secret.
+// locateRetiredMarker returns the empty file that marks a storage key for replacement.
+func locateRetiredMarker(dir string) string { return dir + "-storage.retired" }
+
+// RetireKeys makes the next [Machine.Protect] replace the storage key of each service's directory in root.
+func RetireKeys(root string) error {
+	entries, err := os.ReadDir(root)
+	for _, entry := range entries {
+		if name, ok := strings.CutSuffix(entry.Name(), "-storage.cred"); ok {
+			err = errors.Join(err, atomicfile.Put(locateRetiredMarker(filepath.Join(root, name)), nil, 0o600))
+		}
+	}
+	return err
+}
+
+// isKeyRetired reports whether RetireKeys has marked the key, the recovery copy is not for the current
+// seal key, or a replacement is unfinished. The former seal key and an image of the disk would otherwise
+// reveal every later secret.
 func (m Machine) isKeyRetired(dir string, key secretfile.Key) bool {
+	if _, err := os.Lstat(locateRetiredMarker(dir)); err == nil {
+		return true
+	}
 	_, err := os.Lstat(locateRecoveryCopy(dir))
 	recovered, _ := m.recoverKey(dir)
 	return err == nil && recovered != key || locateNextCredential(dir).IsInstalled()
@@ -59,7 +78,7 @@ func replaceKey(ctx context.Context, dir string, old secretfile.Key) (key secret
 	if err := os.Rename(next.File, secretfile.LocateCredential(dir).File); err != nil {
 		return key, err
 	}
-	if err := atomicfile.Sync(filepath.Dir(dir)); err != nil || systemd.Control(ctx, "is-active", "sotto.service") != nil {
+	if err := errors.Join(atomicfile.Sync(filepath.Dir(dir)), os.RemoveAll(locateRetiredMarker(dir))); err != nil || systemd.Control(ctx, "is-active", "sotto.service") != nil {
 		return key, err
 	}
 	return key, systemd.Control(ctx, "start", "--no-block", formatUnit(dir)) // systemd skips one that is turned off

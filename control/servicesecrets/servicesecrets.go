@@ -5,7 +5,7 @@
 //   - Each service has its own storage key, also one that is turned off, because the console can turn
 //     it on while nothing has access to the TPM.
 //   - A copy of each key is encrypted under the seal key, so the recovery kit repairs a credential.
-//     A new seal key or a new TPM gets new storage keys.
+//     A new seal or a new TPM gets new storage keys.
 //   - Only Unprotect writes a secret unencrypted.
 //   - An interrupted call loses no secret, and can be repeated.
 package servicesecrets
@@ -137,6 +137,7 @@ type Status struct {
 	// These list services by name.
 	Unencrypted   []string // with a secret in a plain file; also the path of a plain DatabaseFile
 	Unrecoverable []string // whose storage key the seal key does not recover
+	Retired       []string // whose storage key has yet to be replaced after a change of the seal
 }
 
 // Examine decrypts every credential and secret, and returns the first failure.
@@ -150,6 +151,8 @@ func (m Machine) Examine() (s Status, _ error) {
 			s.Credentials = append(s.Credentials, credential)
 			if recovered, _ := m.recoverKey(dir); recovered != key && len(m.SealKey) > 0 {
 				s.Unrecoverable = append(s.Unrecoverable, filepath.Base(dir))
+			} else if m.isKeyRetired(dir, key) {
+				s.Retired = append(s.Retired, filepath.Base(dir))
 			}
 		}
 		files, err := readSecrets(dir)

@@ -141,7 +141,7 @@ func ManageSealKey(ctx context.Context, action, kitFile string, node Node, out i
 	key, err := sealkey.Read(file)
 	needsKey := action == "print" || usesKey
 	if err != nil && (needsKey || !errors.Is(err, fs.ErrNotExist)) {
-		return fmt.Errorf("read the seal key: %w; %s", err, sealkey.AdviseRecovery(file))
+		return fmt.Errorf("read the seal key: %w; %s\nIf the KMS is sealed with shares, it has no seal key: set kms.sealed", err, sealkey.AdviseRecovery(file))
 	}
 	defer clear(key)
 	switch {

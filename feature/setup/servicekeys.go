@@ -27,6 +27,8 @@ func examineServiceKeys(ctx context.Context, m servicesecrets.Machine) doctor.Li
 		}
 	case len(status.Unrecoverable) > 0:
 		line.Found = "encrypted, but the current seal key cannot repair the credentials of " + strings.Join(status.Unrecoverable, ", ")
+	case len(status.Retired) > 0:
+		line.Found = "encrypted, but the storage keys of " + strings.Join(status.Retired, ", ") + " are older than the seal"
 	case len(status.Credentials) > 0:
 		p := sealkey.DescribeCredential(ctx, findWeakestCredential(status.Credentials))
 		if line.Found, line.Do = "encrypted; each service's storage key is\n"+p.Summary, p.Remedy; p.Remedy == "" {

@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/format/textfile"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
@@ -131,6 +132,22 @@ func Store(file string, key []byte) error {
 		return err
 	}
 	return LocateCredential(file).Store(context.Background(), key)
+}
+
+// Retire renames the key file and the credential, so that no command takes their key for the current
+// one. It returns the new names.
+func Retire(file string) (kept []string, _ error) {
+	suffix := ".replaced-" + time.Now().UTC().Format("20060102T150405.000Z")
+	for _, name := range []string{LocateCredential(file).File, file} {
+		err := os.Rename(name, name+suffix)
+		if err == nil {
+			kept, err = append(kept, name+suffix), atomicfile.Sync(filepath.Dir(name))
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return kept, err
+		}
+	}
+	return kept, nil
 }
 
 // Protect moves the key from the file into the credential, or binds a credential to a TPM that it

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/service"
 	"github.com/sotto-edge/sotto/control/dirlock"
+	"github.com/sotto-edge/sotto/control/servicesecrets"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/store"
@@ -42,6 +43,14 @@ func (n NewSeal) locateCredential() string {
 		return ""
 	}
 	return file
+}
+
+// checkUsable refuses a seal with which the KMS in a data directory could not start.
+func (n NewSeal) checkUsable(dataDir string) error {
+	if n.NewModule != "" && datadir.KindKMS.IsBuiltIn(dataDir) {
+		return fmt.Errorf("kms: %s belongs to an appliance's built-in KMS, and only a standalone KMS can use a hardware module", dataDir)
+	}
+	return nil
 }
 
 func (n NewSeal) create(dataDir string) (seal.Keeper, []seal.Share, error) {
@@ -90,6 +99,9 @@ func (c Location) openStore(ctx context.Context) (*store.Store, error) {
 
 // Init creates the first root key and prints its shares, if it has any.
 func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err error) {
+	if err := with.checkUsable(c.Data); err != nil {
+		return err
+	}
 	lock, err := dirlock.Lock(c.Data)
 	if err != nil {
 		return err
@@ -118,6 +130,9 @@ func Init(ctx context.Context, c Location, with NewSeal, out io.Writer) (err err
 // Reshare re-wraps the root key, records that in the audit log, and prints the new shares, if there
 // are any. The KMS must be stopped.
 func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out io.Writer) (err error) {
+	if err := to.checkUsable(c.Data); err != nil {
+		return err
+	}
 	lock, err := dirlock.Lock(c.Data)
 	if err != nil {
 		return fmt.Errorf("%w (stop the KMS first: it keeps using the seal that unsealed it)", err)
@@ -147,6 +162,12 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 		return err
 	}
 	defer func() { err = errors.Join(err, ring.Close()) }()
+	hasStorageKeys := secretfile.LocateCredential(c.Data).IsInstalled()
+	if hasStorageKeys { // before the change, so that an interruption cannot omit it
+		if err := servicesecrets.RetireKeys(filepath.Dir(filepath.Clean(c.Data))); err != nil {
+			return fmt.Errorf("kms: mark the services' storage keys for replacement, which needs root: %w", err)
+		}
+	}
 	protected, restoreCredential := to.locateCredential(), func() error { return nil }
 	if protected != "" && sealkey.HasCredential(protected) {
 		if previous, err := sealkey.Read(protected); err == nil { // otherwise --seal-key has named the key
@@ -159,6 +180,10 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 	next, shares, err := to.create(c.Data)
 	if err != nil {
 		return err
+	}
+	if next.ID() == current.ID() {
+		return errors.Join(fmt.Errorf("kms: %s already wraps the root key; create another key with `sotto-hsm --key NEW-LABEL --create`, "+
+			"and add `--key NEW-LABEL` to the command line in --new-module", next.ID()), next.Close())
 	}
 	// Print first: a crash after the change would otherwise lose the shares, and all keys with them.
 	printShares(out, shares)
@@ -175,9 +200,28 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 		if advice := sealkey.AdviseAfterTheft(protected); advice != "" {
 			fmt.Fprintln(out, advice)
 		}
+	} else if hasStorageKeys {
+		if err := retireSealKey(c.Data, out); err != nil {
+			return err
+		}
 	}
-	if secretfile.LocateCredential(c.Data).IsInstalled() {
-		fmt.Fprintln(out, "Run `sotto setup seal-key protect` now, which replaces the services' storage keys.")
+	if to.NewShares != "" && datadir.KindKMS.IsBuiltIn(c.Data) {
+		fmt.Fprintln(out, "Set kms.sealed in the configuration, unless it is set.")
+	}
+	if hasStorageKeys {
+		fmt.Fprintln(out, "Before you start Sotto, run `sotto setup seal-key protect`, which replaces the services' storage keys.")
+	}
+	return nil
+}
+
+// retireSealKey moves a former seal key away, or the new storage keys would get recovery copies under it.
+func retireSealKey(dataDir string, out io.Writer) error {
+	kept, err := sealkey.Retire(datadir.KMSSealKey(dataDir))
+	for _, file := range kept {
+		fmt.Fprintf(out, "The previous seal key is kept as %s. Delete it once the KMS runs.\n", file)
+	}
+	if err != nil {
+		return fmt.Errorf("kms: the seal has changed, but the previous seal key is still in place; move it away, and run `sotto setup seal-key protect`: %w", err)
 	}
 	return nil
 }

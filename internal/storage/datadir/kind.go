@@ -56,6 +56,17 @@ func Detect(dir string) Kind {
 	return KindUnknown
 }
 
+// IsBuiltIn reports whether dir is where an existing appliance runs the service.
+func (k Kind) IsBuiltIn(dir string) bool {
+	dir, err := filepath.Abs(dir)
+	if err != nil || filepath.Base(dir) != string(k) {
+		return false
+	}
+	root := filepath.Dir(dir)
+	data, isServicesRoot := strings.CutSuffix(root, "-services")
+	return isServicesRoot && IsSeparated(data) || detectByFiles(root) == KindCore
+}
+
 func detectByFiles(dir string) Kind {
 	has := func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dir, name))
