@@ -330,8 +330,11 @@ func (n Node) BuildKit(keyFile, officerFile string) (kit recoverykit.Kit, err er
 	kit = recoverykit.Kit{URL: n.Config.Server.URL, OfficerKey: earlier.OfficerKey}
 	if officerFile != "" {
 		text, err := readOrExtract(officerFile, func(k recoverykit.Kit) string { return k.OfficerKey })
-		if kit.OfficerKey = string(text); err != nil {
+		if err != nil {
 			return kit, err
+		}
+		if kit.OfficerKey = strings.TrimSpace(string(text)); !strings.HasPrefix(kit.OfficerKey, "ko_") {
+			return kit, fmt.Errorf("%s has no officer's credential, which begins with ko_", officerFile)
 		}
 	}
 	for _, identity := range identities {

@@ -213,6 +213,11 @@ func runKeyReplacement(m *machine, known secrets) {
 
 	replaceKit(m)
 	known.addKit(m, "/run/kit")
+	m.run(readBlock(m.t, "reference/sip-settings.md", "systemctl stop"))
+	m.await("sotto ctl sip routes list", "+16502530000")
+	if key := m.run("sotto sip key"); known[key] != "" {
+		m.t.Error("the SIP gateway's key is unchanged")
+	}
 	m.run(stopUnits + "cd " + servicesDir + "; rm kms/static-seed kms/certificate*.pem recorder/service.key content/ediscovery.key; systemctl start sotto")
 	m.await("test -e " + servicesDir + "/recorder/service.key; sotto backup")
 	m.run("sotto restore --verify --kit /run/kit")
@@ -223,9 +228,9 @@ func replaceKit(m *machine) {
 	key := must.Get(age.GenerateX25519Identity())(m.t)
 	m.run(fmt.Sprintf("echo %s > /run/backup-key; sed -i 's/age1[a-z0-9]*/%s/' %s; systemctl restart sotto", key, key.Recipient(), configFile))
 	m.await(awaitKMS)
-	m.run(withInput(readBlock(m.t, "reference/backups.md", "officers add successor"), "/run/kit"))
+	m.run(withInput(strings.Replace(readBlock(m.t, "reference/backups.md", "officers add NEW-NAME"), "NEW-NAME", "successor", 1), "/run/kit"))
 	m.run("mv /run/kit /run/old-kit; " + withInput(readBlock(m.t, "reference/backups.md", "--officer-file /run/officer --key-file"), "/run/backup-key") + " > /run/kit")
-	m.run(readBlock(m.t, "reference/backups.md", "officers remove administrator"))
+	m.run(strings.Replace(readBlock(m.t, "reference/backups.md", "officers remove OLD-NAME"), "OLD-NAME", "administrator", 1))
 	m.expectFailure("sotto kms officers add thief --officer-file /run/old-kit", "officer")
 	m.run("sotto kms consent index on --officer-file /run/kit")
 }
