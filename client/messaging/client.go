@@ -23,6 +23,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/coder/websocket"
 
@@ -131,19 +132,41 @@ func (c *Client) signIn(ctx context.Context, cfg Config) error {
 
 // newKMSClient returns a client of the KMS of an address. caller supplies the tokens.
 func newKMSClient(ctx context.Context, cfg Config, accounts *identity.Client, email string, caller kms.Config) (*kms.Client, error) {
-	organization, err := accounts.Bootstrap(ctx, email)
+	domain, roots, err := fetchKMSRoots(ctx, accounts, email)
 	if err != nil {
 		return nil, err
 	}
-	if organization.KMS == nil {
-		return nil, errors.New("messaging: the organization has no key service")
+	// The KMS presents its certificate again only once its identity has changed or expired.
+	isFirst := true
+	caller.LoadRoots = func() (*x509.CertPool, error) {
+		if !isFirst {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rootsTimeout)
+			defer cancel()
+			if _, fresh, err := fetchKMSRoots(ctx, accounts, email); err == nil { // otherwise the known roots may still do
+				roots = fresh
+			}
+		}
+		isFirst = false
+		return roots, nil
 	}
-	if caller.Roots, err = parseRoots(organization.KMS.Roots); err != nil {
-		return nil, err
-	}
-	caller.Domain, caller.Key = organization.KMS.Domain, cfg.Key
+	caller.Domain, caller.Key = domain, cfg.Key
 	caller.Dial = func(ctx context.Context) (kms.Conn, error) { return dialRelay(ctx, cfg, "kms", caller.Domain) }
 	return kms.New(caller)
+}
+
+// rootsTimeout bounds how long a connection to the KMS waits for the identity service.
+const rootsTimeout = 3 * time.Second
+
+func fetchKMSRoots(ctx context.Context, accounts *identity.Client, email string) (domain string, roots *x509.CertPool, _ error) {
+	organization, err := accounts.Bootstrap(ctx, email)
+	if err != nil {
+		return "", nil, err
+	}
+	if organization.KMS == nil {
+		return "", nil, errors.New("messaging: the organization has no key service")
+	}
+	roots, err = parseRoots(organization.KMS.Roots)
+	return organization.KMS.Domain, roots, err
 }
 
 func parseRoots(certificates [][]byte) (*x509.CertPool, error) {

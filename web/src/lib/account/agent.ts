@@ -369,9 +369,12 @@ export class Agent {
   }
 
   private async connectKms(email: string, caller: Caller): Promise<Kms> {
-    const { kms } = await this.organisation(email);
-    if (!kms) throw new Failure('no_keys');
-    const client = new Kms(readKnown(kms), this.with.origin, caller, this.with.connect);
+    const fetchKnown = async () => {
+      const { kms } = await this.organisation(email);
+      if (!kms) throw new Failure('no_keys');
+      return readKnown(kms);
+    };
+    const client = new Kms(await fetchKnown(), this.with.origin, caller, this.with.connect, async () => (await fetchKnown()).roots);
     if (this.isStopped) client.disableKeepAlive();
     return client;
   }

@@ -95,13 +95,13 @@ export class Kms {
   private shown = ''; // the token that the session was opened or renewed with
   private refused = ''; // the token that opened none
 
-  constructor(known: Known, origin: string, caller: Caller, connect?: Way['connect']) {
+  constructor(known: Known, origin: string, caller: Caller, connect?: Way['connect'], fetchRoots?: Way['fetchRoots']) {
     this.caller = caller;
     this.markDirect = batchDirectMarks(known.domain, (uri, members) => this.ask('update', uri, members));
     this.fetchKey = batchKeys(known.domain, (uri, members) => this.ask('retrieve', uri, members));
     this.asking = new Asking({
       url: `${origin.replace(/^http/, 'ws')}/kms/${known.domain}`, protocol: 'sotto.kms.v1', id: 'requestId',
-      trust: { service: 'kms', ...known }, greet: (line) => this.greet(line), ...(connect ? { connect } : {}),
+      trust: { service: 'kms', ...known }, fetchRoots, greet: (line) => this.greet(line), ...(connect ? { connect } : {}),
     });
   }
 

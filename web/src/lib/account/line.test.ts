@@ -47,6 +47,19 @@ test('a question that may be asked again survives the end of its line', async ()
   await expect(asking.ask({ id: '2', say: 'b' }, false)).rejects.toMatchObject({ code: 'interrupted' });
 });
 
+test('an untrusted certificate is accepted only once the fetched roots have it', async () => {
+  const service = new FakeService('kms', echo);
+  const fetchRoots = vi.fn(async () => [der('root')]).mockResolvedValueOnce([]);
+  const trust = { service: 'kms', domain: 'example.org', roots: [] } as const;
+  const asking = new Asking({ url: 'wss://a/kms/example.org', protocol: 'p', id: 'id', trust, fetchRoots, connect: service.connect });
+  await expect(asking.ask({ id: '1', say: 'a' }, false)).rejects.toMatchObject({ code: 'untrusted' });
+  expect(await asking.ask({ id: '2', say: 'b' }, false)).toMatchObject({ said: 'b' });
+  service.cut();
+  service.renew();
+  expect(await asking.ask({ id: '3', say: 'c' }, true)).toMatchObject({ said: 'c' });
+  expect(fetchRoots).toHaveBeenCalledTimes(2);
+});
+
 test('a service that has new keys is asked for them', async () => {
   const { asking, service } = between(echo);
   await asking.ask({ id: '1', say: 'a' }, false);

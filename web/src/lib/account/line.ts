@@ -23,6 +23,8 @@ export interface Way {
   /** Name of the member by which answers are told apart. */
   id: 'id' | 'requestId';
   trust: Trust;
+  /** Fetches the roots again after an untrusted certificate. They replace those in `trust`. */
+  fetchRoots?: (() => Promise<Trust['roots']>) | undefined;
   /** Says who one is, before anything else is asked. */
   greet?: (line: Line) => Promise<void>;
   connect?: (url: string, protocol: string) => Socket;
@@ -225,15 +227,26 @@ export class Asking {
     }
   }
 
+  private async verifyPeer(frame: Bytes): Promise<Peer> {
+    const { way } = this;
+    try {
+      return await verifyIdentity(way.trust, frame, Date.now());
+    } catch (e) {
+      if (!way.fetchRoots || !(e instanceof Failure) || e.code !== 'untrusted') throw e;
+      way.trust = { ...way.trust, roots: await way.fetchRoots() };
+      return verifyIdentity(way.trust, frame, Date.now());
+    }
+  }
+
   private async handshake(): Promise<Line> {
-    const { url, protocol, trust, greet, id, connect = (u, p) => new WebSocket(u, p) } = this.way;
+    const { url, protocol, greet, id, connect = (u, p) => new WebSocket(u, p) } = this.way;
     const socket = connect(url, protocol);
     try {
       const frames = new Frames(socket);
       await within(Date.now() + patienceMs, frames.opened());
       if (!this.peer || Date.now() >= this.peer.until) {
         frames.send(new Uint8Array([kind.identify]));
-        this.peer = await verifyIdentity(trust, await frames.expect(kind.identity), Date.now());
+        this.peer = await this.verifyPeer(await frames.expect(kind.identity));
       }
       const { suite, kem } = await bestSuite(this.peer);
       const opening = await open(this.peer, suite, kem);
