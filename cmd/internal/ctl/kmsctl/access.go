@@ -181,7 +181,12 @@ func (c kmsOfficersAdd) Run(env Environment) error {
 
 // Run ends single-administrator mode.
 func (c kmsRequireTwo) Run(env Environment) error {
-	return c.appointOfficer(env, "officers/require-two", c.Name)
+	err := c.appointOfficer(env, "officers/require-two", c.Name)
+	if err == nil {
+		fmt.Fprintln(env.Stderr, "The first officer's credential and the recovery kit remain valid. If an administrator has seen them,\n"+
+			"replace the seal key and the kit: see the hardening checklist in docs/security.md.")
+	}
+	return err
 }
 
 func (f Flags) appointOfficer(env Environment, path, name string) error {
