@@ -82,8 +82,8 @@ func (a *attempt) formatBegin(cfg *pgconfig.Config) string {
 	switch a.kind {
 	case loadTx, dumpTx: // the user timeout would also end a connection whose receiver is only slow
 		return begin + cfg.FormatExemption(pgconfig.IdleTimeout, "1h") + cfg.FormatExemption(pgconfig.LockTimeout, "1h") + cfg.FormatExemption(pgconfig.UserTimeout, "0")
-	case migrationTx:
-		return `BEGIN;` + cfg.FormatExemption(pgconfig.IdleTimeout, "30s") + cfg.FormatLocal(pgconfig.LockTimeout, "1h")
+	case migrationTx: // every other query of the table queues behind a migration that waits
+		return `BEGIN;` + cfg.FormatExemption(pgconfig.IdleTimeout, "30s") + cfg.FormatLocal(pgconfig.LockTimeout, "1s")
 	case probeTx, checkTx:
 		begin, lock = `BEGIN ISOLATION LEVEL READ COMMITTED;`, "5s"
 	}

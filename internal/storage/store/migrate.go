@@ -5,9 +5,12 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
+
+	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
 // migrate brings the tables of every domain up to date. None is touched when one of them is newer than
@@ -33,7 +36,7 @@ func (s *Store) migrate(ctx context.Context) error {
 		if p == nil {
 			continue
 		}
-		if _, err := p.Up(ctx); err != nil {
+		if err := s.applyMigrations(ctx, p); err != nil {
 			return fmt.Errorf("store: migrate %s: %w", s.cfg.Domains[i].name, err)
 		}
 	}
@@ -41,6 +44,18 @@ func (s *Store) migrate(ctx context.Context) error {
 		e.writer.SetMaxIdleConns(0) // closes the migrations' connection; the writer holds its own
 	}
 	return nil
+}
+
+// applyMigrations tries again while a table is in use, as by a backup. The other nodes use the table between
+// the attempts.
+func (s *Store) applyMigrations(ctx context.Context, p *goose.Provider) error {
+	const pause, patience = 3 * time.Second, time.Hour
+	for deadline := time.Now().Add(patience); ; {
+		_, err := p.Up(ctx)
+		if err == nil || s.engine.verdict(err) != blocked || time.Now().After(deadline) || !run.Sleep(ctx, pause) {
+			return err
+		}
+	}
 }
 
 func (s *Store) provider(d *Domain) (*goose.Provider, error) {
