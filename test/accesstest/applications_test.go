@@ -17,6 +17,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/feature/sip/phonelink"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	"github.com/sotto-edge/sotto/test/lab"
 	"github.com/sotto-edge/sotto/test/lab/appliancelab"
@@ -248,12 +249,15 @@ func TestApplicationRoomRefusesTelephones(t *testing.T) {
 	a := siptest.StartAppliance(t, "")
 	app := newAppBackEnd(t, a.Node, "clinic")
 	a.CallAdmin(t, http.MethodPut, "sip/trunks/pbx", map[string]any{"networks": []string{"127.0.0.1/32"}}, nil)
-	a.CallAdmin(t, http.MethodPut, "sip/routes/main", map[string]string{"direction": "inbound", "number": "100", "meeting": app.Room}, nil)
-	caller := a.NewScript(t, "100", "udp")
-	caller.Expect(t, 200, "INVITE", caller.SDP("sendrecv"))
-	caller.Ack(t, "")
-	caller.AwaitRequest(t, "BYE")
-	a.AwaitOutput(t, "the meeting admits no guests")
+	err := a.Node.Admin(t.Context(), http.MethodPut, "/sip/routes/main", map[string]string{"direction": "inbound", "number": "100", "meeting": app.Room}, nil)
+	if err == nil || !strings.Contains(err.Error(), "the room belongs to an application") {
+		t.Errorf("a route to the room: %v", err)
+	}
+	// A gateway asks for this ticket if it has such a route from an earlier release.
+	_, err = newTestGateway(t, a.Node).Resolve(t.Context(), phonelink.ResolveRequest{Room: app.Room})
+	if phonelink.ReasonOf(err) != phonelink.Denied {
+		t.Errorf("a ticket for the room: %v", err)
+	}
 }
 
 func TestApplicationSurvivesARestore(t *testing.T) {
