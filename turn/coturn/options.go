@@ -267,7 +267,7 @@ func readPeers(s *settings, o option) error {
 	if o.name == "allowed-peer-ip" {
 		list = &s.allow
 	}
-	const openBound = "coturn reads 0.0.0.0 and :: as no bound at all, in either address family"
+	const openBound = "coturn up to 4.19 reads 0.0.0.0 and :: as no bound at all, in either address family"
 	switch open := expandOpenRange(o.word()); {
 	case open == nil:
 	case list == &s.allow: // the wider range would open private networks and this machine

@@ -26,6 +26,8 @@ var (
 	bridgeComment = lazyregexp.New(stringOrLineComment)
 	// videobridge.ice.udp.port, nested or dotted. The group is empty for another value, such as a substitution.
 	bridgePort = lazyregexp.New(`\budp(?:\.|\s*[=:]?\s*\{(?:[^}]*[\s,])?)port\s*[=:]\s*"?(\d*)`)
+	// This property overrides jvb.conf.
+	legacyBridgePort = lazyregexp.New(`(?m)^\s*org\.jitsi\.videobridge\.SINGLE_PORT_HARVESTER_PORT\s*[=:]\s*(\d+)`)
 
 	includeDirective = lazyregexp.New(`\binclude\s+(?:(?:required|file)\(\s*)*"([^"]+)"[ \t)]*`)
 )
@@ -35,6 +37,10 @@ func findMediaServers(root fs.FS) (found []mediaServer) {
 		bridge := mediaServer{description: "Jitsi Videobridge", ports: "10000", whyUnknown: "the UDP port in jvb.conf is not a number"}
 		for _, m := range bridgePort().FindAllStringSubmatch(text, -1) { // the last value counts
 			bridge.ports = m[1]
+		}
+		legacy, _ := fs.ReadFile(root, "etc/jitsi/videobridge/sip-communicator.properties") // it may not exist
+		for _, m := range legacyBridgePort().FindAllSubmatch(legacy, -1) {
+			bridge.ports = string(m[1])
 		}
 		found = append(found, bridge)
 	}

@@ -90,6 +90,17 @@ func TestMediaServerPorts(t *testing.T) {
 	}
 }
 
+func TestLegacyPropertyOverridesTheBridgesPort(t *testing.T) {
+	const key = "org.jitsi.videobridge.SINGLE_PORT_HARVESTER_PORT"
+	got := findMediaServers(fstest.MapFS{
+		bridgeFile: {Data: []byte("ice.udp.port = 1")},
+		"etc/jitsi/videobridge/sip-communicator.properties": {Data: []byte(key + "=2\n#" + key + "=3\n")},
+	})
+	if len(got) != 1 || got[0].ports != "2" {
+		t.Errorf("got %v", got)
+	}
+}
+
 const execStart = "{ path=/usr/bin/turnserver ; argv[]=/usr/bin/turnserver -c /etc/t.conf --pidfile= --static-auth-secret=s -uann:p $MORE ; pid=0 }"
 
 func TestCoturnCommandLine(t *testing.T) {

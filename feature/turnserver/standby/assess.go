@@ -94,7 +94,8 @@ func listRenewalProblems(self Profile, connected []peerState) []admin.RelayProbl
 	for _, peer := range connected {
 		if theirs, _ := peer.findAddress(own.Floating); theirs.Held {
 			return []admin.RelayProblem{newProblem(NoRenewal,
-				"move the address to this relay, which ends its calls over TCP, TLS and DTLS; with keepalived, run `systemctl restart sotto-turn-keepalived` on "+peer.name,
+				"move the address to this relay, which ends its calls over TCP, TLS and DTLS; with keepalived, run `systemctl restart sotto-turn-keepalived` on "+peer.name+
+					"; then run `systemctl reload sotto-turn` here, which renews the certificate at once",
 				"this relay cannot renew the certificate while %s has %s", peer.name, own.Floating)}
 		}
 	}
