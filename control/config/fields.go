@@ -92,6 +92,18 @@ func visitStrings(v reflect.Value, tag reflect.StructTag, visit func(reflect.Val
 	}
 }
 
+// IsReloaded reports whether SIGHUP applies a key.
+func IsReloaded(key string) bool {
+	for s := range sections(Config{}) {
+		for e := range s.entries() {
+			if e.key == key || isSecret(e.tag) && e.key+"_file" == key {
+				return s.live || e.tag.Get("reload") == "true"
+			}
+		}
+	}
+	return false
+}
+
 // WithReloaded returns the settings that are in effect after a reload. Realms are matched by name, and
 // keep what selects them.
 func (s Static) WithReloaded(next Static) Static {

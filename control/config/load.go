@@ -54,12 +54,8 @@ type Report struct {
 	// to do what was intended. Both are in order of line.
 	Problems, Warnings []Problem
 
-	origins  map[string]origin // by key, for the keys that were set
-	document []byte
+	origins map[string]origin // by key, for the keys that were set
 }
-
-// Document returns the text of the file from which [Read] has made the report.
-func (r *Report) Document() []byte { return r.document }
 
 // origin says where a key was set.
 type origin struct {
@@ -101,7 +97,7 @@ func newReport(file string, document []byte, environ []string) *Report {
 }
 
 func newStagedReport(file string, document []byte, environ []string, staged map[string][]byte) *Report {
-	r := &Report{File: file, Config: Default(), origins: map[string]origin{}, document: document}
+	r := &Report{File: file, Config: Default(), origins: map[string]origin{}}
 	d := newDecoder(r)
 	d.staged = staged
 	d.decodeDocument(r.repairSyntax(string(textfile.Decode(document))))

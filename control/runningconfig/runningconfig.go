@@ -1,9 +1,8 @@
-// Package runningconfig keeps a copy of the configuration file with which a server runs, so that setup can go
-// back to it after the operator has edited the file. The server calls [Save] and [SaveReloaded], and setup
-// calls [Restore].
+// Package runningconfig lets setup go back to the settings with which a server last ran, after the operator has
+// edited its configuration file. Call [Read] before the restart, and [Restore] if that fails.
 //
-// The server writes the copy because only it sees every start, reload and upgrade in place. Its user can
-// therefore change the copy, so Restore names each key that it changes.
+// The server's unit copies the file after each start and reload. It does so as root and beside the file,
+// because root must never install anything that the server's user can write.
 package runningconfig
 
 import (
@@ -15,87 +14,83 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/internal/format/tomledit"
-	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
-	"github.com/sotto-edge/sotto/internal/storage/datadir"
 )
 
-const (
-	maxBytes = 16 << 20
-	// editedSuffix is appended to the name of a file that Restore sets aside.
-	editedSuffix = ".edited"
-)
+// The units append the first two to the name of the file, and Restore the third.
+const startedSuffix, reloadedSuffix, editedSuffix = ".started", ".reloaded", ".edited"
 
-// Read returns the copy in a data directory, or nil if there is none.
-func Read(dir string) []byte {
-	text, err := atomicfile.Read(datadir.RunningConfig(dir), maxBytes)
-	if err != nil {
+// Read returns the settings that last ran, or nil if the unit has made no copy since a time. After a reload,
+// the keys that need a restart keep the values of the start, because no start has tried the new ones.
+func Read(file string, since time.Time) []byte {
+	info, infoErr := os.Stat(file + startedSuffix)
+	started, err := os.ReadFile(file + startedSuffix)
+	if infoErr != nil || err != nil || len(started) == 0 || info.ModTime().Before(since) {
 		return nil
 	}
-	return text
+	reloaded, err := os.ReadFile(file + reloadedSuffix)
+	if err != nil || len(reloaded) == 0 {
+		return started
+	}
+	return copyKeys(reloaded, started, func(key string) bool { return !config.IsReloaded(key) && !isCredential(key) })
 }
 
-// Save records the file with which the server has started. If that fails, it removes the outdated copy.
-func Save(dir string, text []byte) error {
-	if saved := Read(dir); saved != nil && bytes.Equal(saved, text) {
-		return nil
-	}
-	if err := atomicfile.Put(datadir.RunningConfig(dir), text, 0o600); err != nil {
-		return errors.Join(err, Remove(dir))
-	}
-	return nil
+// Remove deletes the copies of a file.
+func Remove(file string) error {
+	return errors.Join(os.RemoveAll(file+startedSuffix), os.RemoveAll(file+reloadedSuffix))
 }
 
-// SaveReloaded records a file that the server has reloaded. The changed keys that need a restart keep their
-// saved values, because no start has tried the new ones.
-func SaveReloaded(dir string, text []byte, restartKeys []string) error {
-	if len(restartKeys) == 0 {
-		return Save(dir, text)
+// Restore restarts the server with a result of Read, or with the file that setup has found if that result is
+// nil. If it changes the found file, it sets that aside, and returns a note for the operator.
+//
+// The found credentials stay unless they prevent the start, because the unit does not see a plain SIGHUP, and
+// a secret that the operator has deleted may have leaked.
+func Restore(file string, found, ran []byte, write func(name string, text []byte) error, restart func() error) (note string, err error) {
+	start := func(text []byte) error {
+		if note = ""; !bytes.Equal(text, found) {
+			if err := write(file+editedSuffix, found); err != nil {
+				return errors.Join(err, write(file, found), restart())
+			}
+			note = fmt.Sprintf("%s has the settings that last ran again;\nyour edited file is now %[1]s%s", file, editedSuffix)
+			if keys := listChangedKeys(found, text); len(keys) > 0 {
+				note += ", and differs in " + strings.Join(keys, ", ")
+			}
+		}
+		return errors.Join(write(file, text), restart())
 	}
-	saved := Read(dir)
-	if saved == nil {
-		return nil
+	if ran == nil {
+		return "", start(found)
 	}
-	started, startedErr := tomledit.Parse(saved)
-	merged, err := tomledit.Parse(text)
-	if err := errors.Join(startedErr, err); err != nil {
-		return err
+	preferred := copyKeys(ran, found, isCredential)
+	if err = start(preferred); err != nil && !bytes.Equal(preferred, ran) {
+		if err = start(ran); err != nil { // the credentials were not the cause
+			err = start(preferred)
+		}
 	}
-	for _, key := range restartKeys {
-		fileKey := key + "_file" // the other way to give a secret
-		err = errors.Join(err, merged.Set(key, started.Get(key)), merged.Set(fileKey, started.Get(fileKey)))
-	}
-	if err == nil {
-		_, err = config.Load("the reloaded configuration", merged.Bytes())
-	}
-	if err != nil {
-		return err
-	}
-	return Save(dir, merged.Bytes())
+	return note, err
 }
 
-// Remove deletes the copy in a data directory.
-func Remove(dir string) error { return os.RemoveAll(datadir.RunningConfig(dir)) }
+// isCredential reports whether a key holds or names credentials that a reload replaces.
+func isCredential(key string) bool {
+	return slices.Contains([]string{"turn.secrets", "turn.secrets_file", "turn.users", "turn.users_file", "turn.realms"}, key)
+}
 
-// Restore writes the file that ran, which is a result of Read, or the one that setup has found if that result
-// is nil. If the two differ, it first sets the found one aside, and returns a note for the operator.
-func Restore(file string, found, ran []byte, write func(name string, text []byte) error) (note string, _ error) {
-	if ran == nil || bytes.Equal(found, ran) {
-		return "", write(file, found)
+// copyKeys returns a document in which the selected keys are as in another one.
+func copyKeys(to, from []byte, isSelected func(key string) bool) []byte {
+	merged, err := tomledit.Parse(to)
+	source, sourceErr := tomledit.Parse(from)
+	if err != nil || sourceErr != nil {
+		return to
 	}
-	if err := write(file+editedSuffix, found); err != nil {
-		return "", errors.Join(err, write(file, found))
+	for _, key := range listChangedKeys(to, from) {
+		if isSelected(key) && merged.Set(key, source.Get(key)) != nil {
+			return to
+		}
 	}
-	if err := write(file, ran); err != nil {
-		return "", err
-	}
-	note = fmt.Sprintf("%s has the settings that last ran again;\nyour edited file is now %[1]s%s", file, editedSuffix)
-	if keys := listChangedKeys(found, ran); len(keys) > 0 {
-		note += ", and differs in " + strings.Join(keys, ", ")
-	}
-	return note, nil
+	return merged.Bytes()
 }
 
 func listChangedKeys(a, b []byte) []string {

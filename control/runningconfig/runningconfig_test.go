@@ -1,50 +1,68 @@
 package runningconfig
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
-func TestReloadSavesOnlyWhatItHasApplied(t *testing.T) {
-	const rotated = "a-secret-that-was-reloaded"
-	dir := t.TempDir()
-	started := []byte("[turn]\nlisten = ':3479'\nsecrets = ['a-secret-that-was-revoked']\n")
-	reloaded := []byte("[turn]\nlisten = '198.18.9.9:3478'\nrealm = 'other'\nsecrets = ['" + rotated + "']\n")
-	load := func(text []byte) config.Static { return must.Get(config.Load("test", text))(t).Static }
-	keys := config.NeedsRestart(load(started).WithReloaded(load(reloaded)), load(reloaded))
+func writeFile(name string, text []byte) error { return os.WriteFile(name, text, 0o600) }
 
-	if must.Succeed(t, SaveReloaded(dir, reloaded, keys)); Read(dir) != nil {
-		t.Error("settings that never started were saved")
+func TestReadReturnsOnlyWhatWasApplied(t *testing.T) {
+	const rotated = "a-secret-that-was-reloaded"
+	file := filepath.Join(t.TempDir(), "sotto.toml")
+	reloaded := "[log]\nlevel = 'debug'\n[turn]\nlisten = '198.18.9.9:3478'\nrealm = 'other'\nallocations = 7\nsecrets = ['" + rotated + "']\n"
+	if must.Succeed(t, writeFile(file+reloadedSuffix, []byte(reloaded))); Read(file, time.Time{}) != nil {
+		t.Error("got settings that never started")
 	}
-	must.Succeed(t, Save(dir, started), SaveReloaded(dir, reloaded, keys))
-	if got := load(Read(dir)).TURN; got.Listen != ":3479" || got.Realm == "other" || !slices.Equal(got.Secrets, []string{rotated}) {
-		t.Errorf("saved:\n%s", Read(dir))
+	must.Succeed(t, writeFile(file+startedSuffix, []byte("[turn]\nlisten = ':3479'\nsecrets = ['a-secret-that-was-revoked']\n")))
+	text := Read(file, time.Time{})
+	cfg := must.Get(config.Load("test", text))(t)
+	if got := cfg.TURN; got.Listen != ":3479" || got.Realm == "other" || got.Allocations != 7 || !slices.Equal(got.Secrets, []string{rotated}) || cfg.Log.Level != "debug" {
+		t.Errorf("got:\n%s", text)
+	}
+	if Read(file, time.Now().Add(time.Hour)) != nil {
+		t.Error("got the settings from before an upgrade in place")
 	}
 }
 
-func TestRestoreSetsOnlyAnEditedFileAside(t *testing.T) {
-	const found = "[turn]\nrealm = 'a'\nengine = 'xdp'\n"
-	write := func(name string, text []byte) error { return os.WriteFile(name, text, 0o600) }
-	for _, c := range []struct {
+func TestRestore(t *testing.T) {
+	const (
+		found   = "[turn]\nengine = 'xdp'\nsecrets = ['new']\n"
+		earlier = "[turn]\nengine = 'auto'\nsecrets = ['old']\n"
+		rotated = "[turn]\nengine = 'auto'\nsecrets = ['new']\n"
+	)
+	for name, c := range map[string]struct {
 		ran               []byte
+		obstacle          string // a file with this text cannot start
 		file, aside, keys string
+		fails             bool
 	}{
-		{nil, found, "", ""},
-		{[]byte(found), found, "", ""},
-		{[]byte("[turn]\nrealm = 'a'\nlisten = ':1'\n"), "[turn]\nrealm = 'a'\nlisten = ':1'\n", found, "turn.engine, turn.listen"},
+		"no copy":                   {obstacle: "none", file: found},
+		"no edit":                   {ran: []byte(found), obstacle: "none", file: found},
+		"a rotated secret":          {ran: []byte(earlier), obstacle: "xdp", file: rotated, aside: found, keys: "turn.engine"},
+		"credentials that fail":     {ran: []byte(earlier), obstacle: "new", file: earlier, aside: found, keys: "turn.engine, turn.secrets"},
+		"a cause outside that file": {ran: []byte(earlier), obstacle: "turn", file: rotated, aside: found, keys: "turn.engine", fails: true},
 	} {
 		file := filepath.Join(t.TempDir(), "sotto.toml")
-		note := must.Get(Restore(file, []byte(found), c.ran, write))(t)
+		read := func() string { return string(must.Get(os.ReadFile(file))(t)) }
+		note, err := Restore(file, []byte(found), c.ran, writeFile, func() error {
+			if strings.Contains(read(), c.obstacle) {
+				return errors.New("did not start")
+			}
+			return nil
+		})
 		aside, _ := os.ReadFile(file + editedSuffix)
 		_, keys, _ := strings.Cut(note, "differs in ")
-		if got := string(must.Get(os.ReadFile(file))(t)); got != c.file || string(aside) != c.aside || keys != c.keys || (note == "") != (c.aside == "") {
-			t.Errorf("after %q ran: file %q, set aside %q, note %q", c.ran, got, aside, note)
+		if read() != c.file || string(aside) != c.aside || keys != c.keys || (note == "") != (c.aside == "") || (err != nil) != c.fails {
+			t.Errorf("%s: file %q, set aside %q, note %q, error %v", name, read(), aside, note, err)
 		}
 	}
 }

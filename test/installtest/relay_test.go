@@ -74,7 +74,10 @@ func TestRelayPackage(t *testing.T) {
 	// After an edit that cannot start, the relay runs as before, with the secret that it has reloaded since its start.
 	const rotated = "a-secret-that-was-reloaded"
 	m.run("sed -i 's/" + first.Secret + "/" + rotated + "/' " + relayConfig + "; systemctl reload sotto-turn")
-	m.await("cat /var/lib/sotto-turn/running.toml", rotated)
+	for _, suffix := range []string{".started", ".reloaded"} {
+		m.run(`test "$(stat -c '%U %a' ` + relayConfig + suffix + `)" = 'root 600'`)
+		m.expectDenied("sotto-turn", "rm -f "+relayConfig+suffix)
+	}
 	const readLines = "grep . " + relayConfig // a removed key leaves a blank line
 	before = m.run("echo " + rotated + " > /mnt/test/secret.txt; install -m 600 /mnt/test/secret.txt /etc/sotto-turn/private; " + readLines)
 	const badAddress = `/^\[turn\]/a listen = "198.18.9.9:3478"`
@@ -95,6 +98,12 @@ func TestRelayPackage(t *testing.T) {
 		run(t, "nsenter", "--target", m.pid, "--mount", "--root", "env", "-i", "sh", "-ec", "sotto-turn test turn:"+hostName+" --secret-file /mnt/test/secret.txt")
 	}
 	m.expectDenied("nobody", "cat "+relayConfig+".edited")
+
+	// The unit does not see a plain signal, but the secret that it has replaced does not return.
+	const signaled = "a-secret-that-was-signaled"
+	m.run("sed -i 's/" + rotated + "/" + signaled + "/' " + relayConfig + "; kill -HUP $(" + readPID + "); sed -i '" + badAddress + "' " + relayConfig)
+	m.expectFailure(relaySetup, "the changes were undone")
+	m.run("systemctl -q is-active sotto-turn; grep -q " + signaled + " " + relayConfig)
 
 	// A crash is followed by a start at once, and only a further one by a pause.
 	const crash = "old=$(" + readPID + "); kill -KILL $old; until [ $(" + readPID + ") != $old ] && systemctl -q is-active sotto-turn; " +

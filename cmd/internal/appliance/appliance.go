@@ -83,7 +83,6 @@ func Run(ctx context.Context, opts Options) error {
 // runOnce starts the components, and stops them when the context ends, one of them fails, or the
 // node's cluster membership changes.
 func runOnce(ctx context.Context, opts Options) (err error) {
-	started := opts.Base() // a request may read the file again before the start has ended
 	log, logs := obs.NewLogger(opts.Stderr)
 	if err := logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
 		return err
@@ -136,7 +135,6 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if a.Cluster == nil && a.Meetings != nil { // a takeover must not wait for page faults
 		defer idlememory.AllowUnmapping(func() bool { return a.Meetings.Node.Load().Sessions > 0 || a.turn.HasAllocations() })()
 	}
-	opts.SaveStartedConfig(started, log)
 	daemon.NotifyReady(opts.Version, log)
 	<-a.Group.Context().Done()
 	if a.upgrader != nil {
@@ -239,9 +237,7 @@ func (a *Appliance) reload() {
 	a.ingress.RetryIssuance()
 	a.Log.Info("configuration reloaded")
 	a.Events.Activity.Add(activity.Entry{Kind: activity.Admin, Event: "configuration.reloaded"})
-	keys := preflight.ListRestartKeys(a.Settings.Static, cfg.Static)
-	a.Options.SaveReloadedConfig(keys, a.Log)
-	if len(keys) > 0 {
+	if keys := preflight.ListRestartKeys(a.Settings.Static, cfg.Static); len(keys) > 0 {
 		a.Log.Warn("some changes need a restart", "keys", keys)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/control/adminaccess"
-	"github.com/sotto-edge/sotto/feature/operations/preflight"
 	inplace "github.com/sotto-edge/sotto/feature/operations/upgrade"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
@@ -56,5 +55,4 @@ func (h *Host) reloadLog() {
 		return
 	}
 	h.Log.Info("configuration reloaded")
-	h.Options.SaveReloadedConfig(preflight.ListRestartKeys(h.Settings.Static, cfg.Static), h.Log)
 }

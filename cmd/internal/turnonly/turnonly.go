@@ -52,7 +52,7 @@ type turnProcess struct {
 // fails. It opens the admin interface only if withAdmin is set, port 80 only for ACME, and the
 // cluster port only on a member.
 func (p *turnProcess) serve(ctx context.Context, withAdmin bool) (err error) {
-	opts, started := p.opts, p.opts.Base()
+	opts := p.opts
 	if err := p.logs.Set(opts.Config.Log.Format, opts.Config.Log.Level); err != nil {
 		return err
 	}
@@ -72,7 +72,6 @@ func (p *turnProcess) serve(ctx context.Context, withAdmin bool) (err error) {
 		p.dropCapabilities()
 		idlememory.ReleaseStartup()
 		p.announce(lock)
-		opts.SaveStartedConfig(started, p.log)
 		daemon.NotifyReady(opts.Version, p.log)
 		idlememory.LimitHeadroom(p.group.Context())
 		<-p.group.Context().Done()
@@ -196,9 +195,7 @@ func (p *turnProcess) reload() {
 	}
 	p.ingress.RetryIssuance()
 	p.log.Info("configuration reloaded")
-	keys := preflight.ListRestartKeys(p.opts.Config.Static, cfg.Static)
-	p.opts.SaveReloadedConfig(keys, p.log)
-	if len(keys) > 0 {
+	if keys := preflight.ListRestartKeys(p.opts.Config.Static, cfg.Static); len(keys) > 0 {
 		p.log.Warn("some changes need a restart", "keys", keys)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/hostsetup"
@@ -29,12 +30,13 @@ func (p *plan) install(ctx context.Context) error {
 	return systemd.Control(ctx, "enable", unit.Unit())
 }
 
-// readRunningConfig also looks in the unit's directory, because the operator may have edited server.data_dir.
+// readRunningConfig ignores a copy from before an upgrade in place, which reads the file without the unit.
 func (p *plan) readRunningConfig() []byte {
-	if text := runningconfig.Read(p.server.DataDir); text != nil {
-		return text
+	var started time.Time
+	if p.running != nil {
+		started, _ = dirlock.ReadStartTime(p.server.DataDir) // the server may have just stopped
 	}
-	return runningconfig.Read(dataDir)
+	return runningconfig.Read(systemd.ConfigFile, started)
 }
 
 func (p *plan) changesForwarding(wasGranted bool) bool {
@@ -79,11 +81,11 @@ func (p *plan) rollBack(ctx context.Context, wasGranted, wasStarted bool, ran []
 	case !wasStarted:
 		err = errors.Join(err, systemd.WriteConfig(systemd.ConfigFile, p.previous))
 	default:
-		note, restoreErr := runningconfig.Restore(systemd.ConfigFile, p.previous, ran, systemd.WriteConfig)
+		note, restoreErr := runningconfig.Restore(systemd.ConfigFile, p.previous, ran, systemd.WriteConfig, func() error { return unit.Restart(ctx) })
 		if note != "" {
 			p.report("Server", "%s", note)
 		}
-		err = errors.Join(err, restoreErr, unit.Restart(ctx))
+		err = errors.Join(err, restoreErr)
 	}
 	if err != nil {
 		return fmt.Errorf("restore the previous state: %w", err)

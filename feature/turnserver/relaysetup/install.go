@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/user"
 	"strconv"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
@@ -32,7 +33,7 @@ type earlierState struct {
 func (p *plan) install(ctx context.Context) error {
 	ctx, stop := run.UntilSignal(ctx) // an interruption also rolls back
 	defer stop()
-	before := earlierState{links: readLinks(), isStarted: systemd.Relay.IsStarted(ctx), config: runningconfig.Read(dataDir)}
+	before := earlierState{links: readLinks(), isStarted: systemd.Relay.IsStarted(ctx), config: runningconfig.Read(systemd.RelayConfigFile, time.Time{})}
 	if err := p.start(ctx); err != nil {
 		return errors.Join(err, p.rollBack(context.WithoutCancel(ctx), before))
 	}
@@ -100,11 +101,11 @@ func (p *plan) rollBack(ctx context.Context, before earlierState) error {
 	case !before.isStarted:
 		err = errors.Join(err, writeForRelay(systemd.RelayConfigFile, p.previous))
 	default:
-		note, restoreErr := runningconfig.Restore(systemd.RelayConfigFile, p.previous, before.config, writeForRelay)
+		note, restoreErr := runningconfig.Restore(systemd.RelayConfigFile, p.previous, before.config, writeForRelay, func() error { return systemd.Relay.Restart(ctx) })
 		if note != "" {
 			p.report("Relay", "%s", note)
 		}
-		err = errors.Join(err, restoreErr, systemd.Relay.Restart(ctx))
+		err = errors.Join(err, restoreErr)
 	}
 	if p.replacesCoturn {
 		err = errors.Join(err, p.resumeCoturn(ctx))
@@ -134,7 +135,7 @@ func Undo(ctx context.Context, out io.Writer) error {
 	if err := c.leaveCluster(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(os.RemoveAll(certificateCopy), runningconfig.Remove(dataDir)); err != nil {
+	if err := errors.Join(os.RemoveAll(certificateCopy), runningconfig.Remove(systemd.RelayConfigFile)); err != nil {
 		return err
 	}
 	atomicfile.RemoveAbandoned(configDir)

@@ -52,9 +52,6 @@ func TURNAllocations(data string) string { return filepath.Join(data, "turn-allo
 // PublicAddresses returns the file with the last results of the lookups for media.public_addresses.
 func PublicAddresses(data string) string { return filepath.Join(data, "public-addresses.json") }
 
-// RunningConfig returns the copy of the configuration file that setup goes back to.
-func RunningConfig(data string) string { return filepath.Join(data, "running.toml") }
-
 // BackupState returns the directory in which a process keeps the state of its scheduled backups.
 func BackupState(data string) string { return filepath.Join(data, "backup") }
 
