@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -97,17 +98,23 @@ func (o *owner) abandon(reason error) {
 	select {
 	case <-o.meeting.Done(): // it has ended, or is frozen for a move
 	default:
-		if !o.abandoned.Swap(true) {
-			o.m.counters.abandoned.Add(1)
-			o.log.Warn("meeting given up", "reason", reason)
-			for name, cause := range endReasons {
-				if errors.Is(reason, cause) && o.m.cfg.Ended != nil {
-					o.m.cfg.Ended(o.meeting.Room(), name)
-				}
-			}
-		}
+		o.markAbandoned(reason)
 	}
 	o.meeting.Abandon()
+}
+
+// markAbandoned counts and reports the meeting as given up, once.
+func (o *owner) markAbandoned(reason error) {
+	if o.abandoned.Swap(true) {
+		return
+	}
+	o.m.counters.abandoned.Add(1)
+	o.log.Warn("meeting given up", "reason", reason)
+	for name, cause := range endReasons {
+		if errors.Is(reason, cause) && o.m.cfg.Ended != nil {
+			o.m.cfg.Ended(o.meeting.Room(), name)
+		}
+	}
 }
 
 func (o *owner) serve(ctx context.Context) error {
@@ -296,8 +303,7 @@ func (o *owner) send(ctx context.Context, i int, checkpoint Checkpoint) status {
 func (o *owner) finish(ctx context.Context) {
 	if o.term != nil && !o.abandoned.Load() {
 		if err := o.decideTerm(ctx); err != nil {
-			o.log.Warn("end of the meeting not confirmed", "reason", err)
-			o.abandoned.Store(true)
+			o.markAbandoned(fmt.Errorf("its end was not confirmed: %w", err))
 			o.meeting.Abandon()
 			return
 		}

@@ -301,6 +301,20 @@ func TestAMeetingThatEndsDuringAPartitionHasOneOutcome(t *testing.T) {
 	}
 }
 
+func TestAnUnconfirmedEndIsReported(t *testing.T) {
+	simulate(t, 3, func(s *simulation) {
+		s.want("a", "b")
+		m, owner, reasons := s.live()[0], s.nodes["a"].Manager, make(chan string, 2)
+		owner.cfg.Ended = func(_, reason string) { reasons <- reason }
+		s.isolate("a", true)
+		m.locked(func() { m.end() })
+		s.run(2 * decisionTimeout)
+		if count := owner.counters.abandoned.Load(); count != 1 || len(reasons) != 1 || <-reasons != "isolated" {
+			t.Errorf("%d meetings were counted, or the end was not reported once as isolated", count)
+		}
+	})
+}
+
 func TestASuspendedOwnerIsNotTakenOver(t *testing.T) {
 	simulate(t, 3, func(s *simulation) {
 		if err := s.nodes["a"].Suspend(context.Background()); err != nil {
