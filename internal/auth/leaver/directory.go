@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
@@ -42,6 +43,8 @@ type Directory struct {
 
 	existing sync.Map // accounts that a lookup has found; they can be added during an outage
 	owners   sync.Map // the owner's account by bot, as of the last lookup
+	// unresponsive is set from a timeout until Reconciler.Run gets an answer. Requests do not ask meanwhile.
+	unresponsive atomic.Bool
 }
 
 // NewDirectory returns the Directory of the identity service that a follower tracks.
@@ -82,6 +85,9 @@ func (d *Directory) LookUp(ctx context.Context, accounts []string) (map[string]i
 		} else {
 			found[account] = issuer.AccountStatus{State: issuer.AccountUnknown}
 			d.existing.Delete(account)
+			if strings.HasPrefix(account, "b_") {
+				d.owners.Store(account, "")
+			}
 		}
 	}
 	return found, nil

@@ -60,8 +60,6 @@ type Reconciler struct {
 	store     Store
 	log       *slog.Logger
 	stale     atomic.Bool // a pass is due, although the status list has not changed
-	// unresponsive is set from a timeout until Run gets an answer. Requests do not ask meanwhile.
-	unresponsive atomic.Bool
 
 	suspended, resumed, failures, refused atomic.Int64
 
@@ -96,8 +94,8 @@ func (r *Reconciler) Run(ctx context.Context) error {
 	for failing := false; ctx.Err() == nil; {
 		changed, woken, delay := r.directory.Statuses.LeaversChanged(), r.wake.Wait(), recheckInterval
 		err := r.applyChanges(ctx)
-		if r.unresponsive.Load() && r.directory.Statuses.CatchUp(ctx) == nil {
-			r.unresponsive.Store(false)
+		if r.directory.unresponsive.Load() && r.directory.Statuses.CatchUp(ctx) == nil {
+			r.directory.unresponsive.Store(false)
 		}
 		if err == nil {
 			err = r.recheckSuspended(ctx)
@@ -138,7 +136,7 @@ func (r *Reconciler) CatchUp(ctx context.Context, part Store) error {
 		return nil
 	}
 	returning, err := suspendGone(ctx, part, gone, func(string) {})
-	if err != nil || r.unresponsive.Load() {
+	if err != nil || r.directory.unresponsive.Load() {
 		return err
 	}
 	if err := r.resumeActive(ctx, part, returning, func(string) {}); !errors.Is(err, ErrUnavailable) { // a return can wait
@@ -156,12 +154,12 @@ func (r *Reconciler) refreshStatuses(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if !r.unresponsive.Load() && !r.checkedAt.After(calledAt) {
+	if !r.directory.unresponsive.Load() && !r.checkedAt.After(calledAt) {
 		r.checkedAt = time.Now()
 		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), catchUpTimeout)
 		defer cancel()
 		if err := r.directory.Statuses.CatchUp(limited); errors.Is(err, context.DeadlineExceeded) {
-			r.unresponsive.Store(true)
+			r.directory.unresponsive.Store(true)
 		}
 	}
 	return nil

@@ -101,8 +101,10 @@ func TestOutageDelaysOnlyTheFirstRequest(t *testing.T) {
 		store.expectAfterMinute(t, true)
 		for i := range 100 {
 			began := time.Now()
-			if err := r.CatchUp(t.Context(), store); err != nil || i > 0 && time.Since(began) > 0 {
-				t.Errorf("CatchUp returned %v after %v", err, time.Since(began))
+			err := r.CatchUp(t.Context(), store)
+			r.directory.RefreshOwners(t.Context(), []string{"b_1@" + memberDomain})
+			if err != nil || i > 0 && time.Since(began) > 0 {
+				t.Errorf("the request returned %v after %v", err, time.Since(began))
 				break
 			}
 			time.Sleep(time.Second)

@@ -10,6 +10,9 @@ import (
 // RefreshOwners looks up the owners of bots. If the identity service does not answer, FindOwner goes on
 // using the results of earlier lookups, such as a Reconciler's sweep of all members.
 func (d *Directory) RefreshOwners(ctx context.Context, bots []string) {
+	if d.unresponsive.Load() {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	statuses, err := d.LookUp(ctx, bots)

@@ -40,3 +40,14 @@ func TestOwnerFollowsTransfersAndOutlastsAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestSweepRemembersThatABotIsUnknown(t *testing.T) {
+	const bot = "b_2@" + memberDomain
+	d := &Directory{Statuses: &botRegistry{owner: "u_1"}, IsHosted: func(string) bool { return true }}
+	if _, err := d.LookUp(t.Context(), []string{bot}); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := d.FindOwner(bot); err != nil || got != "" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
