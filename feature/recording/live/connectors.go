@@ -31,6 +31,7 @@ type Answer struct {
 	Epoch           int64 // of the meeting, or 0
 	Connectors      []streamlink.Connector
 	Marks           []Mark
+	Newest          []string // IDs of the last new stream, if that is recent
 
 	partial bool // a node has not answered
 }
@@ -50,6 +51,9 @@ func (a *Answer) findRunning() *streamlink.Connector {
 	}
 	return nil
 }
+
+// hasEnded reports whether a stream without a connector was stopped, or another has started since.
+func (a *Answer) hasEnded(id string) bool { return a.isStopped() || isSuperseded(id, a.Newest) }
 
 // isStopped reports whether the room's latest stream was stopped.
 func (a *Answer) isStopped() bool {
@@ -128,6 +132,7 @@ func (c *Connectors) readLinks(ctx context.Context, room string) (int64, error) 
 // answer answers a query for this node.
 func (c *Connectors) answer(ctx context.Context, q Query) Answer {
 	a := Answer{Marks: c.marks.apply(q), HasParticipants: q.Room != "" && c.cfg.HasParticipants(ctx, q.Room)}
+	a.Newest = c.marks.listNewest(q.Room)
 	a.Connectors = c.hub.List(ctx, streamlink.Query{Room: q.Room, Stop: q.Stop})
 	if a.HasParticipants {
 		a.Epoch = signaling.GetMeetingEpoch(c.cfg.Service, q.Room)
@@ -167,6 +172,7 @@ func (c *Connectors) gatherAnswers(ctx context.Context, q Query) Answer {
 	for _, a := range others {
 		all.HasParticipants, all.Connectors = all.HasParticipants || a.HasParticipants, append(all.Connectors, a.Connectors...)
 		all.Epoch, all.Marks = max(all.Epoch, a.Epoch), append(all.Marks, a.Marks...)
+		all.Newest = append(all.Newest, a.Newest...)
 		all.addStream(a.Stream)
 	}
 	return all

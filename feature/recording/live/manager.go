@@ -81,7 +81,7 @@ type request struct {
 }
 
 func (m *Manager) start(ctx context.Context, r request, actor string) (admin.LiveStream, error) {
-	if r.Resume { // first, so that a stop during this call knows the stream
+	if r.Resume && !isSuperseded(r.ID, m.Connectors.marks.listNewest(r.Room)) { // first, so that a stop during this call knows the stream
 		m.Connectors.marks.recordStream(r.Room, r.ID, r.Destination)
 	}
 	a := m.awaitChild(ctx, r)
@@ -92,7 +92,7 @@ func (m *Manager) start(ctx context.Context, r request, actor string) (admin.Liv
 	case running != nil && running.Stream.ID != r.ID, running == nil && a.Stream != nil && a.Stream.State != streamlink.Failed:
 		return admin.LiveStream{}, fmt.Errorf("%w: the meeting already has a stream", admin.ErrRefused)
 	case running == nil && slices.ContainsFunc(a.Connectors, func(c streamlink.Connector) bool { return c.Stream != nil && c.Stream.ID == r.ID }),
-		running == nil && r.Resume && (a.isStopped() || a.Stream != nil): // stopped, or superseded by one that has failed
+		running == nil && r.Resume && (a.hasEnded(r.ID) || a.Stream != nil): // a.Stream is a later one that has failed
 		return admin.LiveStream{}, fmt.Errorf("%w: the stream has ended", admin.ErrRefused)
 	case running == nil && a.Stream != nil:
 		m.Connectors.Ask(ctx, Query{Room: r.Room, Stop: true}) // forgets the failure
@@ -148,7 +148,7 @@ func (m *Manager) awaitChild(ctx context.Context, r request) Answer {
 	isOwn := slices.ContainsFunc(m.cfg.Destinations, func(entry string) bool { return strings.HasPrefix(entry, r.Destination+"=") })
 	for deadline := time.Now().Add(childTimeout); ; {
 		a := m.Connectors.Ask(ctx, Query{Room: r.Room})
-		if !isOwn || r.Resume && a.isStopped() || slices.ContainsFunc(a.Connectors, offers(r.Destination)) || time.Now().After(deadline) || !run.Sleep(ctx, childTimeout/32) {
+		if !isOwn || r.Resume && a.hasEnded(r.ID) || slices.ContainsFunc(a.Connectors, offers(r.Destination)) || time.Now().After(deadline) || !run.Sleep(ctx, childTimeout/32) {
 			return a
 		}
 	}

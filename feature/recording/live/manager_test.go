@@ -139,6 +139,9 @@ func TestStoppedStreamIsNotResumed(t *testing.T) {
 
 			must.Get(n.callAsHost("start", "second", false))(t)
 			n.setConnector(true, true)
+			if _, err := n.callAsHost("start", "first", true); !errors.Is(err, admin.ErrRefused) || n.isStreaming() {
+				t.Fatalf("resuming the stopped stream after a later one has started: %v", err)
+			}
 			must.Get(n.callAsHost("start", "second", true))(t)
 			if !n.isStreaming() || n.events[len(n.events)-1] != "stream.started resumed" {
 				t.Errorf("a later stream was not resumed and audited: %q", n.events)

@@ -2,6 +2,7 @@ package live
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"time"
 )
@@ -19,7 +20,9 @@ type Mark struct {
 	ID, Destination string // empty if the room's stream was stopped before this node saw it
 	Stopped         bool
 
-	at time.Time
+	at          time.Time
+	announcedID string // of the last Query.Started
+	announcedAt time.Time
 }
 
 // marks holds the Mark of each room. The zero value is ready, and safe for concurrent use.
@@ -57,6 +60,7 @@ func (m *marks) apply(q Query) (found []Mark) {
 	m.update(q.Room, func(mark *Mark) bool {
 		if q.Started != nil {
 			*mark = *q.Started
+			mark.announcedID, mark.announcedAt = mark.ID, time.Now()
 		} else if mark.Stopped || time.Since(mark.at) < awaitedLifetime {
 			found = append(found, *mark)
 		}
@@ -64,6 +68,22 @@ func (m *marks) apply(q Query) (found []Mark) {
 		return q.Stop || q.Started != nil
 	})
 	return found
+}
+
+// listNewest returns the ID of the room's last new stream, for as long as a client may try to continue
+// an earlier one: at most one.
+func (m *marks) listNewest(room string) []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if mark := m.rooms[room]; time.Since(mark.announcedAt) < stopLifetime {
+		return []string{mark.announcedID}
+	}
+	return nil
+}
+
+// isSuperseded reports whether the results of listNewest name only other streams.
+func isSuperseded(id string, newest []string) bool {
+	return id != "" && len(newest) > 0 && !slices.Contains(newest, id)
 }
 
 func (m *marks) dropExpired() {
