@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
@@ -24,6 +26,19 @@ func readFence(data string) pgconfig.Fence {
 	text, _ := atomicfile.Read(locateFence(data), 1<<10) // the spec has the fence of the node's start
 	fence, _ := pgconfig.ParseFence(string(text))
 	return fence
+}
+
+// addCurrentFence returns a spec's environment with the published fence, unless the spec has a later one. That
+// is so after a promotion, until the appliance has started again.
+func addCurrentFence(spec Spec) []string {
+	published := readFence(spec.DataDir)
+	for _, variable := range spec.Env {
+		text, isFence := strings.CutPrefix(variable, pgconfig.FenceVariable+"=")
+		if own, _ := pgconfig.ParseFence(text); isFence && own.Supersedes(published) {
+			return spec.Env
+		}
+	}
+	return slices.Concat(spec.Env, published.FormatEnv())
 }
 
 // FollowFence publishes each database fence that the appliance accepts, until the context ends. A service that

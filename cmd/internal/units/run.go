@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -58,7 +57,7 @@ func Run(file string, stderr io.Writer, serve func(args []string, stderr io.Writ
 	syscall.Umask(0o077) // the appliance's user can traverse the directory of the shared sockets
 	p := &publisher{spec: spec, appliance: readAnnouncement(spec.DataDir), probe: supervisor.NewProbe(spec.Service), log: log}
 	defer p.probe.Close()
-	for _, variable := range slices.Concat(spec.Env, readFence(spec.DataDir).FormatEnv(), []string{service.RoleVariable + "=" + string(p.appliance.Role)}) {
+	for _, variable := range append(addCurrentFence(spec), service.RoleVariable+"="+string(p.appliance.Role)) {
 		name, value, _ := strings.Cut(variable, "=")
 		if err := os.Setenv(name, value); err != nil {
 			return err
