@@ -44,7 +44,7 @@ func IsMember(ctx context.Context, dataDir string, t join.Token) (bool, error) {
 	if err != nil {
 		return false, nil // joining replaces the damaged files
 	}
-	if n.Roster.Removed(n.Identity.KeyID()) {
+	if hasSavedRemoval(dir, n) {
 		return false, nil
 	}
 	n.OpenOffline()
@@ -123,7 +123,7 @@ func Leave(ctx context.Context, dataDir string) (untold string, _ error) {
 			return "", err
 		}
 	}
-	if n, err := membership.Load(dir); err == nil && !n.Roster.Removed(n.Identity.KeyID()) {
+	if n, err := membership.Load(dir); err == nil && !hasSavedRemoval(dir, n) {
 		n.OpenOffline()
 		defer n.Links.Close()
 		if n.Members.Resign(ctx) != nil {

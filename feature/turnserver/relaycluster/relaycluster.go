@@ -29,11 +29,11 @@ import (
 	"github.com/sotto-edge/sotto/feature/cluster/membership"
 	"github.com/sotto-edge/sotto/feature/cluster/node"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
-	"github.com/sotto-edge/sotto/feature/cluster/roster"
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/feature/turnserver/standby"
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -41,6 +41,7 @@ import (
 
 const (
 	recordsProtocol = "relay-records"
+	removalFile     = "removed"
 	tokenLifetime   = time.Hour
 	// Redialing is quick, because a failback and a confirmed termination wait for it.
 	dialTimeout, redialInterval = 2 * time.Second, 250 * time.Millisecond
@@ -86,7 +87,7 @@ func Open(cfg Config) *Cluster {
 		} else {
 			c.node.Store(n)
 			name = n.Identity.Name()
-			if n.Roster.Removed(n.Identity.KeyID()) {
+			if hasSavedRemoval(c.dir, n) {
 				c.failure.Store(&gossip.ErrRemoved)
 			}
 		}
@@ -143,17 +144,18 @@ func (c *Cluster) serve(n *membership.Node) error {
 	return nil
 }
 
-// saveRemoval marks this relay as removed in its own roster, because the members that have refused it may be
-// down at its next start.
+// saveRemoval records that this relay was removed, because the members that have refused it may be down at its
+// next start. It leaves the roster alone, which a join may have just replaced, and names the key that was removed.
 func (c *Cluster) saveRemoval(n *membership.Node) {
-	err := n.Roster.Update(func(s roster.State) (roster.State, error) {
-		self, _ := s.Find(n.Identity.KeyID()) // saving fails if it is missing
-		self.Removed = true
-		return s.With(self), nil
-	})
-	if err != nil {
+	if err := atomicfile.Put(filepath.Join(c.dir, removalFile), []byte(n.Identity.KeyID()), 0o600); err != nil {
 		c.cfg.Log.Error("the removal of this relay was not saved; run `sotto-turn setup undo`", "err", err)
 	}
+}
+
+// hasSavedRemoval reports whether a cluster directory says that its relay was removed.
+func hasSavedRemoval(dir string, n *membership.Node) bool {
+	key, _ := atomicfile.Read(filepath.Join(dir, removalFile), 1<<10) // usually missing
+	return pki.KeyID(key) == n.Identity.KeyID() || n.Roster.Removed(n.Identity.KeyID())
 }
 
 func (c *Cluster) acceptSessions(ctx context.Context, n *membership.Node, l *link.Listener) error {
