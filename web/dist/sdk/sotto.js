@@ -12832,17 +12832,29 @@ gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
 			this.peer = null;
 		}
 	}
-	async handshake() {
-		let { url: e, protocol: t, trust: n, greet: r, id: i, connect: a = (e, t) => new WebSocket(e, t) } = this.way, o = a(e, t);
+	async verifyPeer(e) {
+		let { way: t } = this;
 		try {
-			let e = new bj(o);
-			await wj(Date.now() + gj, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([ej.identify])), this.peer = await uj(n, await e.expect(ej.identity), Date.now()));
-			let { suite: t, kem: a } = await dj(this.peer), s = await fj(this.peer, t, a);
-			e.send(s.frame);
-			let c = new xj(e, await s.finish(await e.expect(ej.accept)), i);
-			return await r?.(c), c;
+			return await uj(t.trust, e, Date.now());
+		} catch (n) {
+			if (!t.fetchRoots || !(n instanceof l) || n.code !== "untrusted") throw n;
+			return t.trust = {
+				...t.trust,
+				roots: await t.fetchRoots()
+			}, uj(t.trust, e, Date.now());
+		}
+	}
+	async handshake() {
+		let { url: e, protocol: t, greet: n, id: r, connect: i = (e, t) => new WebSocket(e, t) } = this.way, a = i(e, t);
+		try {
+			let e = new bj(a);
+			await wj(Date.now() + gj, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([ej.identify])), this.peer = await this.verifyPeer(await e.expect(ej.identity)));
+			let { suite: t, kem: i } = await dj(this.peer), o = await fj(this.peer, t, i);
+			e.send(o.frame);
+			let s = new xj(e, await o.finish(await e.expect(ej.accept)), r);
+			return await n?.(s), s;
 		} catch (e) {
-			throw o.close(), e;
+			throw a.close(), e;
 		}
 	}
 };
@@ -14189,7 +14201,7 @@ gP = {
 	markDirect;
 	shown = "";
 	refused = "";
-	constructor(e, t, n, r) {
+	constructor(e, t, n, r, i) {
 		this.caller = n, this.markDirect = function(e, t) {
 			let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new hP(n, async (e) => {
 				let { resourceIds: n = "" } = await t("/resources", {
@@ -14213,6 +14225,7 @@ gP = {
 				service: "kms",
 				...e
 			},
+			fetchRoots: i,
 			greet: (e) => this.greet(e),
 			...r ? { connect: r } : {}
 		});
@@ -14756,9 +14769,11 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		});
 	}
 	async connectKms(e, t) {
-		let { kms: n } = await this.organisation(e);
-		if (!n) throw new l("no_keys");
-		let r = new _P(mM(n), this.with.origin, t, this.with.connect);
+		let n = async () => {
+			let { kms: t } = await this.organisation(e);
+			if (!t) throw new l("no_keys");
+			return mM(t);
+		}, r = new _P(await n(), this.with.origin, t, this.with.connect, async () => (await n()).roots);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {

@@ -116,7 +116,7 @@ export declare class Kms {
     private readonly markDirect;
     private shown;
     private refused;
-    constructor(known: Known, origin: string, caller: Caller, connect?: Way['connect']);
+    constructor(known: Known, origin: string, caller: Caller, connect?: Way['connect'], fetchRoots?: Way['fetchRoots']);
     createKeys(count: number, resourceUri?: string): Promise<Key[]>;
     key(uri: string): Promise<Key>;
     /** A key for HKDF, the resource that it is bound to, and its creator. */

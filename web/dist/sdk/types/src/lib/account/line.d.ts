@@ -11,6 +11,8 @@ export interface Way {
     /** Name of the member by which answers are told apart. */
     id: 'id' | 'requestId';
     trust: Trust;
+    /** Fetches the roots again after an untrusted certificate. They replace those in `trust`. */
+    fetchRoots?: (() => Promise<Trust['roots']>) | undefined;
     /** Says who one is, before anything else is asked. */
     greet?: (line: Line) => Promise<void>;
     connect?: (url: string, protocol: string) => Socket;
@@ -67,6 +69,7 @@ export declare class Asking {
     close(): void;
     private open;
     private connect;
+    private verifyPeer;
     private handshake;
 }
 /** Returns a service's identity frame, unverified. */

@@ -1,1 +1,0 @@
-export{t}from"./dialogs-B6J9Jmwe.js";

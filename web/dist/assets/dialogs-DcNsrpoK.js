@@ -1,0 +1,1 @@
+export{t}from"./dialogs-LNPy2Q42.js";

@@ -1,1 +1,0 @@
-export{n as sendStoredChanges}from"./leases-RG9C93SH.js";

@@ -1,0 +1,1 @@
+export{n as sendStoredChanges}from"./leases-hO0Vk1Pj.js";
