@@ -318,8 +318,11 @@ func testTURNOnTwoNodes(t *testing.T, m *meeting) {
 		return nil
 	})
 	must.Succeed(t, owner.Admin(must.Context(t), http.MethodDelete, "/turn/allocations/"+list.Allocations[0].ID, nil, nil))
-	if status, _, _ := owner.Request(must.Context(t), http.MethodDelete, "/admin/v1/turn/allocations/"+list.Allocations[0].ID, nil); status != http.StatusNotFound {
-		t.Errorf("deleting the allocation again: status %d", status)
+	// A deletion can be repeated, in case it has not reached the disk.
+	for id, want := range map[string]int{list.Allocations[0].ID: http.StatusNoContent, "a_unknown": http.StatusNotFound} {
+		if status, _, _ := owner.Request(must.Context(t), http.MethodDelete, "/admin/v1/turn/allocations/"+id, nil); status != want {
+			t.Errorf("deleting the allocation %s afterward: status %d, want %d", id, status, want)
+		}
 	}
 }
 
