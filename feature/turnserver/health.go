@@ -44,7 +44,7 @@ func CheckRelayAddresses(cfg config.TURN) []health.Fault {
 func (s *Server) reportFailedStart(err error) {
 	s.health.AddCheck(health.Interval, func(context.Context) []health.Fault {
 		return []health.Fault{{
-			Kind: health.RelayNotRunning, Subject: "TURN",
+			Kind: health.RelayNotRunning, Subject: "TURN server",
 			Found: "the TURN server has failed to start: " + oneline.Format(err), Remedy: "correct that, and restart the server",
 		}}
 	})
