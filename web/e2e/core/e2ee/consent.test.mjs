@@ -100,15 +100,23 @@ async function receivesNothingOf(receiver, sender) {
 }
 
 /** Turns the next roster event into `closing`, and changes fields of the `join.ok` that follows. */
-async function forceRejoin(p, changes = {}) {
+async function endSession(p, changes = {}) {
   await p.do((fields) => {
     window.tap.rewrite = (frame) => {
       if (frame.type !== 'updated') return frame
-      window.tap.rewrite = (next) => (next.type === 'join.ok' ? { ...next, ...fields } : next)
+      window.tap.rewrite = (next) => {
+        if (next.type !== 'join.ok') return next
+        window.tap.sentBeforeJoin ??= window.tap.sent.length
+        return { ...next, ...fields }
+      }
       return { type: 'closing', retryAfterMs: 0, seq: frame.seq }
     }
     void window.sotto.raiseHand(true)
   }, changes)
+}
+
+async function forceRejoin(p) {
+  await endSession(p)
   await until(`${p.name} has rejoined`, () => p.do(() => window.sotto.stats.rejoins === 1))
 }
 
@@ -179,18 +187,12 @@ for (const browser of ['chromium', 'firefox']) {
     const room = await createRoom()
     const ann = await enter('Ann', room.link('Ann'), { browser })
     await sameSecurityCode([ann])
-    await forceRejoin(ann, { encryption: null })
-    await asked(ann, 'This room was end-to-end encrypted')
-    await sendsNothing(ann)
-    assert.deepEqual(await countSent(ann), { audio: 0, video: 0 })
-    await ann.do(async () => {
-      await window.sotto.camera(false)
-      await window.sotto.camera(true)
-      await window.sotto.screen(true)
-    })
-    await sendsNothing(ann)
-    await agree(ann)
-    await sends(ann)
+    await endSession(ann, { encryption: null })
+    await until('the node has answered the join', () => ann.do(() => window.tap.sentBeforeJoin))
+    await sleep(2000) // for an answer to the node's offer
+    const sent = await ann.do(() => window.tap.sent.slice(window.tap.sentBeforeJoin).map((text) => JSON.parse(text).type))
+    assert.ok(!sent.includes('answer'), sent.join())
+    assert.notEqual((await ann.state()).media, 'connected')
   })
 }
 
