@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -64,7 +65,7 @@ func (p *signalingTap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	var relays sync.WaitGroup
-	relays.Go(func() { relay(back, front, func(text string) string { return text }) })
+	relays.Go(func() { relay(back, front, p.hideRefusal) })
 	relay(front, back, p.recordRequest)
 	relays.Wait()
 }
@@ -77,6 +78,17 @@ func (p *signalingTap) recordRequest(text string) string {
 		return strings.Replace(text, `"e2ee":1`, `"e2ee":0`, 1)
 	}
 	return text
+}
+
+// hideRefusal accepts the KeyPackage that the node refuses, because the client would otherwise give up.
+func (p *signalingTap) hideRefusal(text string) string {
+	var reply struct {
+		Re int64 `json:"re"`
+	}
+	if !p.hostile || !strings.Contains(text, "did not declare e2ee") || json.Unmarshal([]byte(text), &reply) != nil {
+		return text
+	}
+	return `{"type":"e2ee.key.ok","re":` + strconv.FormatInt(reply.Re, 10) + `}`
 }
 
 func (p *signalingTap) hasReceived(text string) bool {
