@@ -31,6 +31,7 @@ type confirmationLab struct {
 	ctx          context.Context
 	email, space string
 	user         string // Alice's ID
+	password     string // Alice's
 }
 
 // confirmationDevice is a device that is signed in as Alice, or as her program.
@@ -41,7 +42,7 @@ type confirmationDevice struct {
 }
 
 func startConfirmationLab(t *testing.T) *confirmationLab {
-	l := &confirmationLab{Lab: messaginglab.Start(t, ""), t: t, ctx: t.Context(), email: messaginglab.Email("Alice")}
+	l := &confirmationLab{Lab: messaginglab.Start(t, ""), t: t, ctx: t.Context(), email: messaginglab.Email("Alice"), password: messaginglab.Password}
 	alice, bob := must.Get(l.SignUp(l.ctx, "Alice"))(t), must.Get(l.SignUp(l.ctx, "Bob"))(t)
 	space := must.Get(bob.OpenDirect(l.ctx, alice.Account()))(t)
 	must.Get(space.Send(l.ctx, messaging.Draft{Text: confirmationText}))(t)
@@ -71,10 +72,10 @@ func (l *confirmationLab) signIn(resetCode string) confirmationDevice {
 	key, _ := l.generateKey()
 	return l.connect(key, func(ctx context.Context, c *identity.Client) (err error) {
 		if resetCode != "" {
-			err = c.SetPassword(ctx, wire.PasswordReset{Email: l.email, Code: resetCode, NewPassword: messaginglab.Password})
+			err = c.SetPassword(ctx, wire.PasswordReset{Email: l.email, Code: resetCode, NewPassword: l.password})
 		}
 		if err == nil {
-			_, err = c.SignIn(ctx, wire.SignIn{Email: l.email, Password: messaginglab.Password})
+			_, err = c.SignIn(ctx, wire.SignIn{Email: l.email, Password: l.password})
 		}
 		return err
 	})
@@ -132,7 +133,9 @@ func (d confirmationDevice) call(method, path string, in, out any) {
 }
 
 func (d confirmationDevice) changePassword() {
-	d.call(http.MethodPut, "/v1/me/password", wire.PasswordChange{Password: messaginglab.Password, NewPassword: messaginglab.Password}, nil)
+	change := wire.PasswordChange{Password: d.lab.password, NewPassword: d.lab.password + " again"}
+	d.call(http.MethodPut, "/v1/me/password", change, nil)
+	d.lab.password = change.NewPassword
 }
 
 func (d confirmationDevice) readID() string {
