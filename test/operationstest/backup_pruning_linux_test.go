@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
+	"github.com/sotto-edge/sotto/internal/storage/retention"
 	"github.com/sotto-edge/sotto/test/lab"
 	"github.com/sotto-edge/sotto/test/lab/appliancelab"
 	"github.com/sotto-edge/sotto/test/lab/must"
@@ -31,6 +33,9 @@ func TestBackupPruningRespectsOwnership(t *testing.T) {
 	}
 	// backUpOnce serves until the first backup and pruning are done, and returns the new file.
 	backUpOnce := func(dir string) (file, log string) {
+		// Without a trusted time, the gap since 2020 would look like a jump of the clock, and nothing would expire.
+		trusted := regular.Status{Clock: retention.State{Time: time.Now()}}
+		must.Succeed(t, os.MkdirAll(datadir.BackupState(dir), 0o700), regular.Write(datadir.BackupState(dir), destination, trusted))
 		s := appliancelab.Start(t, lab.Config{DataDir: dir, TOML: config})
 		must.WaitFor(t, "the first backup", func() bool {
 			status, _ := regular.Read(datadir.BackupState(dir), destination)
