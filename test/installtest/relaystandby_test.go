@@ -96,11 +96,15 @@ func TestRelayStandbyAfterInterruptions(t *testing.T) {
 	relay.await(status, survives)
 
 	t.Log("copying secrets needs no restart, however often")
+	const readAgreement = "cat /var/lib/sotto-turn/*/agreed-settings.json"
 	for i := range 2 {
+		agreed := relay.run(readAgreement)
 		relay.run(fmt.Sprintf(`sed -i 's/^secrets = \[/&"a-further-secret-of-the-relay-%d", /' %s; systemctl reload sotto-turn`, i, relayConfig))
 		relay.await(status, "on node2, run `ssh node1 ")
 		join(relay, standby, "")
 		relay.await(status, survives)
+		// Only from the saved agreement can the status tell which relay makes the next change.
+		relay.await(readAgreement+" | grep -vxF '"+agreed+"'", "credentials")
 	}
 	if now := relay.run(readPID) + standby.run(readPID); now != pids {
 		t.Error("a repeated join has restarted a relay")
