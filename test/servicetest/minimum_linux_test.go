@@ -51,6 +51,11 @@ func TestMinimumHoldsOnEveryPath(t *testing.T) {
 		must.Succeed(t, json.Unmarshal([]byte(body), &m))
 		return m
 	}
+	opener, _ := joinSignedOut(t, l.Appliance, personal.Room, personal.HostToken, 1) // a personal room starts with a waiting room
+	must.Succeed(t, opener.Write(t.Context(), websocket.MessageText, []byte(`{"id":2,"type":"door","door":{"lobby":false,"locked":false}}`)))
+	appliancelab.AwaitEvent(t, opener, "door.ok")
+	must.Succeed(t, opener.Write(t.Context(), websocket.MessageText, []byte(`{"id":3,"type":"leave"}`)))
+	appliancelab.AwaitEvent(t, opener, "leave.ok")
 	owner := l.ReadOwnerToken(t)
 	running, forWHIP, forWHEP := create(owner, `{"encryption":"off"}`), create(owner, "{}"), create(owner, "{}")
 	plain, _ := joinSignedOut(t, l.Appliance, running.Room, "", 0)
