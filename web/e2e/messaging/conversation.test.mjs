@@ -191,9 +191,10 @@ test('a space with an external member is marked, and a message beyond the limit 
 })
 
 test('a modified message is shown as unreadable, and hides no other', { timeout }, async () => {
-  await bob.page.route('**/messages?thread=0*', async (route) => {
+  // If the offline cache has the conversation, the page asks for its history instead of its messages.
+  await bob.page.route(/\/(messages\?thread=0|history\?)/, async (route) => {
     const page = await (await route.fetch()).json()
-    page.messages[0].sender = page.messages[1].sender
+    if (page.messages.length > 1) page.messages[0].sender = page.messages[1].sender
     await route.fulfill({ json: page })
   })
   await bob.page.reload()
