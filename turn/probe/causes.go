@@ -28,7 +28,7 @@ var responseCauses = map[responseError]string{
 	442: "the relay does not relay UDP",
 	443: "the peer and the relayed address are of different families",
 	486: "a quota is used up; see turn.allocations and turn.user_allocations",
-	508: "the relay cannot open a port; see turn.first_port, turn.last_port and turn.relay_addresses",
+	508: "the relay is draining, or cannot open a port; see turn.first_port, turn.last_port and turn.relay_addresses",
 }
 
 // Error implements error.
