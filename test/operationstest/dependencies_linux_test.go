@@ -230,12 +230,11 @@ func TestNewSealKeyOutdatesRecoveryKit(t *testing.T) {
 		awaitText(t, l.Node, "recovery_kit_outdated", false)
 		must.Succeed(t, l.Stop())
 		file := datadir.KMSSealKey(kms)
-		code, out, errs := lab.Run(t, "kms", "reshare", "--data", kms, "--domain", "localhost", "--new-seal-key", file+".new")
+		code, out, errs := lab.Run(t, "kms", "reshare", "--data", kms, "--domain", "localhost", "--new-seal-key", file)
 		if code != 0 || !strings.Contains(out, "sotto recovery-kit") || !strings.Contains(out, "Older backups still need the old kit") {
 			t.Fatalf("reshare exits with %d: %s%s", code, out, errs)
 		}
-		// The file keeps its owner and mode.
-		must.Succeed(t, os.Chmod(file, 0o600), os.WriteFile(file, must.Get(os.ReadFile(file+".new"))(t), 0), os.Remove(file+".new"), l.Restart(must.Context(t)))
+		must.Succeed(t, l.Restart(must.Context(t)))
 		awaitFinding(t, l.Node, health.RecoveryKitOutdated, "seal key in the kit")
 	}
 }

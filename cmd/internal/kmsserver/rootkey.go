@@ -88,6 +88,21 @@ func printShares(w io.Writer, shares []seal.Share) {
 	fmt.Fprintln(w)
 }
 
+// checkExists refuses a mistaken location, in which locking and opening would create a KMS's files.
+func (c Location) checkExists(ctx context.Context) error {
+	_, err := os.Stat(c.Data)
+	if data := service.KMSData(c.Data, ""); err == nil && c.Database == "" {
+		if lost := data.LossMarker().Check(ctx); lost != nil {
+			return lost
+		}
+		_, err = os.Stat(data.Store().Database)
+	}
+	if err != nil {
+		return fmt.Errorf("kms: no KMS found; name its directory with --data, and a PostgreSQL database with --database: %w", err)
+	}
+	return nil
+}
+
 // openStore opens the database, but creates none in place of a lost one.
 func (c Location) openStore(ctx context.Context) (*store.Store, error) {
 	data := service.KMSData(c.Data, c.Database)
@@ -133,6 +148,9 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 	if err := to.checkUsable(c.Data); err != nil {
 		return err
 	}
+	if err := c.checkExists(ctx); err != nil {
+		return err
+	}
 	lock, err := dirlock.Lock(c.Data)
 	if err != nil {
 		return fmt.Errorf("%w (stop the KMS first: it keeps using the seal that unsealed it)", err)
@@ -174,12 +192,15 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 			defer clear(previous)
 			restoreCredential = func() error { return sealkey.Store(protected, previous) }
 		}
-		fmt.Fprintf(out, "The previous credential is kept as %s.replaced-TIME. If this command is interrupted and the KMS does not start, move it back.\n",
-			sealkey.LocateCredential(protected).File)
+		fmt.Fprintf(out, previousKeyAdvice, "credential", sealkey.LocateCredential(protected).File+".replaced-TIME")
+	}
+	restoreFile, err := to.setAsideFile(from.KeyFile, out)
+	if err != nil {
+		return errors.Join(err, restoreFile())
 	}
 	next, shares, err := to.create(c.Data)
 	if err != nil {
-		return err
+		return errors.Join(err, restoreFile())
 	}
 	if next.ID() == current.ID() {
 		return errors.Join(fmt.Errorf("kms: %s already wraps the root key; create another key with `sotto-hsm --key NEW-LABEL --create`, "+
@@ -191,7 +212,7 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 	case errors.Is(err, store.ErrUnknown):
 		return errors.Join(fmt.Errorf("kms: the outcome is unknown: either %s or %s unseals the root key; keep both and try each: %w", current.ID(), next.ID(), err), next.Close())
 	case err != nil:
-		return errors.Join(fmt.Errorf("kms: the root key is unchanged, and %s does not unseal it: %w", next.ID(), err), next.Close(), restoreCredential())
+		return errors.Join(fmt.Errorf("kms: the root key is unchanged, and %s does not unseal it: %w", next.ID(), err), next.Close(), restoreCredential(), restoreFile())
 	}
 	fmt.Fprintf(out, "The root key is now wrapped by %s; %s no longer unseals it.\n", next.ID(), current.ID())
 	fmt.Fprintln(out, "If you have a recovery kit, print a new one with `sotto recovery-kit` once the KMS runs with the new seal: the old kit cannot restore later backups.")
@@ -212,6 +233,29 @@ func Reshare(ctx context.Context, c Location, from UnsealConfig, to NewSeal, out
 		fmt.Fprintln(out, "Before you start Sotto, run `sotto setup seal-key protect`, which replaces the services' storage keys.")
 	}
 	return nil
+}
+
+const previousKeyAdvice = "The previous %s is kept as %s. If this command is interrupted and the KMS does not start, move it back.\n"
+
+// setAsideFile renames an unprotected key file whose place the new key takes. The function that it returns undoes that.
+func (n NewSeal) setAsideFile(currentFile string, out io.Writer) (restore func() error, _ error) {
+	restore = func() error { return nil }
+	file, err := filepath.Abs(n.NewSealKey)
+	if err != nil || !isSameFile(n.NewSealKey, currentFile) || sealkey.NeedsCredential(file) || sealkey.HasCredential(file) {
+		return restore, err
+	}
+	kept, err := sealkey.Retire(file)
+	for _, name := range kept {
+		fmt.Fprintf(out, previousKeyAdvice, "seal key", name)
+		restore = func() error { return os.Rename(name, file) }
+	}
+	return restore, err
+}
+
+func isSameFile(a, b string) bool {
+	first, errFirst := os.Lstat(a)
+	second, errSecond := os.Lstat(b)
+	return errFirst == nil && errSecond == nil && os.SameFile(first, second)
 }
 
 // retireSealKey moves a former seal key away, or the new storage keys would get recovery copies under it.

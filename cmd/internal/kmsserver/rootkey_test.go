@@ -99,3 +99,40 @@ func TestNewSharesRetireTheSealKeyAndTheStorageKeys(t *testing.T) {
 		t.Errorf("the copies of the former credential are %q", kept)
 	}
 }
+
+func TestReshareCreatesNothingWhereNoKMSIs(t *testing.T) {
+	root := t.TempDir()
+	for _, c := range []Location{
+		{Data: filepath.Join(root, "services", "kms")},
+		{Data: filepath.Join(root, "services", "kms"), Database: "postgres:///kms?host=" + root},
+		{Data: root},
+	} {
+		err := Reshare(t.Context(), c, UnsealConfig{}, NewSeal{NewShares: "2/2"}, io.Discard)
+		if err == nil || !strings.Contains(err.Error(), "no KMS found") {
+			t.Errorf("%+v: %v", c, err)
+		}
+		if created := must.Get(os.ReadDir(root))(t); len(created) != 0 {
+			t.Fatalf("%+v: reshare has created %v", c, created)
+		}
+	}
+}
+
+func TestPlainSealKeyIsReplacedInPlace(t *testing.T) {
+	c := Location{Data: datadir.KMS(t.TempDir()), Domain: "example.org"}
+	file := datadir.KMSSealKey(c.Data)
+	must.Succeed(t, os.MkdirAll(filepath.Dir(file), 0o700), Init(t.Context(), c, NewSeal{NewSealKey: file}, io.Discard))
+	previous := must.Get(os.ReadFile(file))(t)
+	must.Succeed(t, Reshare(t.Context(), c, UnsealConfig{}, NewSeal{NewSealKey: file}, io.Discard))
+
+	kept := must.Get(filepath.Glob(file + ".replaced-*"))(t)
+	if len(kept) != 1 || !bytes.Equal(must.Get(os.ReadFile(kept[0]))(t), previous) {
+		t.Fatalf("the copies of the previous key are %q", kept)
+	}
+	if Reshare(t.Context(), c, UnsealConfig{KeyFile: kept[0]}, NewSeal{NewShares: "2/2"}, io.Discard) == nil {
+		t.Fatal("the previous key still unseals")
+	}
+	if Reshare(t.Context(), c, UnsealConfig{}, NewSeal{NewSealKey: kept[0]}, io.Discard) == nil {
+		t.Fatal("another file than the current key was replaced")
+	}
+	must.Succeed(t, Reshare(t.Context(), c, UnsealConfig{}, NewSeal{NewShares: "2/2"}, io.Discard))
+}
