@@ -191,13 +191,16 @@ test('a space with an external member is marked, and a message beyond the limit 
 })
 
 test('a modified message is shown as unreadable, and hides no other', { timeout }, async () => {
-  // If the offline cache has the conversation, the page asks for its history instead of its messages.
+  // The offline cache would show its own copy, which is intact.
+  const address = bob.page.url()
+  await bob.page.goto(new URL('/healthz', address).href)
+  await bob.page.evaluate(() => new Promise((resolve) => { indexedDB.deleteDatabase('sotto-cache').onsuccess = () => resolve(null) }))
   await bob.page.route(/\/(messages\?thread=0|history\?)/, async (route) => {
     const page = await (await route.fetch()).json()
     if (page.messages.length > 1) page.messages[0].sender = page.messages[1].sender
     await route.fulfill({ json: page })
   })
-  await bob.page.reload()
+  await bob.page.goto(address)
   await bob.openSpace('Alice Moreau')
   await bob.shows(['This message cannot be decrypted. It may have been altered.', 'Sure', 'Thanks for the quick fix!'])
   await bob.page.unrouteAll()
