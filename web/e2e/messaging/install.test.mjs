@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { chromium } from 'playwright-core'
 import { chromiumFlags, patience, pictures, root, Server, until } from '../lab/index.ts'
 import { Device, emailOf } from './messaging.mjs'
-import { awaitCached, awaitServiceWorker, listStorage, startLink } from './offline.mjs'
+import { awaitCached, awaitServiceWorker, awaitWorkerOfLanguage, listStorage, startLink } from './offline.mjs'
 
 const server = new Server()
 const directory = mkdtempSync(join(tmpdir(), 'sotto-install-'))
@@ -120,7 +120,7 @@ test('the copy has only English and the languages that were used', { timeout }, 
   link.setMode('up')
   await page.evaluate(() => window.sotto.language('ja'))
   await until('Japanese is added', async () => await listCatalogs() === 'client-en,client-ja,guest-en,guest-ja,member-en,member-ja')
-  await until('the second worker is installed', () => page.evaluate(async () => !(await navigator.serviceWorker.getRegistration()).installing))
+  await awaitWorkerOfLanguage(alice, 'ja')
   link.setMode('down')
   await page.goto(`${link.url}/messages?lang=ja`)
   await alice.see('.shell-nav', 'メッセージ')
@@ -128,6 +128,7 @@ test('the copy has only English and the languages that were used', { timeout }, 
   await page.goto(`${link.url}/messages?lang=en`)
   await alice.see('.shell-nav', 'Messages')
   await page.evaluate(() => window.sotto.language('en'))
+  await awaitWorkerOfLanguage(alice, 'en')
 })
 
 test('an upgrade is announced, and replaces the client and its copy', { timeout }, async () => {

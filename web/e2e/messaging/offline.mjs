@@ -53,6 +53,24 @@ export function awaitServiceWorker({ page }) {
     navigator.serviceWorker.controller?.state === 'activated' && Boolean(await caches.match('/', { ignoreVary: true }))))
 }
 
+/**
+ * Waits for the worker that a change of language registers. Chromium replaces a worker when that is idle, which
+ * can take half a minute. Until then, a navigation can hang, but only if Playwright is attached to the workers.
+ */
+export async function awaitWorkerOfLanguage({ page }, language) {
+  const session = await page.context().newCDPSession(page)
+  await session.send('ServiceWorker.enable')
+  await until(`the service worker's language is ${language}`, async () => {
+    const { waiting, active } = await page.evaluate(async () => {
+      const { waiting, active } = await navigator.serviceWorker.getRegistration()
+      return { waiting: Boolean(waiting), active: active.state === 'activated' && active.scriptURL }
+    })
+    if (waiting) await session.send('ServiceWorker.stopAllWorkers')
+    return active && active.endsWith(`=${language}`)
+  })
+  await session.detach()
+}
+
 /** Lists the databases, the caches and the scopes of service workers. */
 export function listStorage({ page }) {
   return page.evaluate(async () => [
