@@ -160,10 +160,11 @@ func (r *moderatorRun) attemptTakeover(members map[string]bool) map[string]bool 
 			}
 		}
 	}
+	current := must.Get(actor.KMS().Resource(must.Context(r.t), r.resource.URI))(r.t)
 	check("replace all members", r.replaceMembers(actor, pickRandom(r.random, r.users)))
 	for _, target := range others {
 		if r.random.IntN(2) == 0 {
-			check("remove "+target.name+" at the KMS", actor.changeAtKMS(r.resource, target, roleRemoved))
+			check("remove "+target.name+" at the KMS", actor.changeAtKMS(current, target, roleRemoved))
 		} else {
 			check("remove "+target.name+" at the appliance", actor.callAppliance(http.MethodPatch, r.getPath()+"/members", wire.MemberChange{Remove: []string{target.Account()}}, nil))
 		}

@@ -3,7 +3,7 @@
 
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { runnerImport } from 'vite';
+import { createServer } from 'vite';
 import type { MessagingClient } from '../../src/lib/messaging/client';
 import type * as bot from '../src/bot';
 
@@ -16,7 +16,9 @@ interface Command {
 }
 
 const [server = '', password = ''] = process.argv.slice(2);
-const { module: { connectInMemory } } = await runnerImport<typeof bot>(fileURLToPath(new URL('../src/bot.ts', import.meta.url)));
+// The loader stays open, because the client imports some modules only when it needs them.
+const loader = await createServer({ configFile: false, logLevel: 'error', optimizeDeps: { noDiscovery: true }, server: { middlewareMode: true, ws: false, watch: null } });
+const { connectInMemory } = await loader.ssrLoadModule(fileURLToPath(new URL('../src/bot.ts', import.meta.url))) as typeof bot;
 const clients = new Map<string, Promise<MessagingClient>>();
 
 async function runCommand({ email, space, action, target }: Command): Promise<void> {
