@@ -43,7 +43,7 @@ func TestRestrictedDeviceGetsNoCredentialOrExport(t *testing.T) {
 	console.expect(t, http.StatusOK, http.MethodGet, "/admin-tokens", "")
 	// A new operation with such a name must be refused too, or be listed here.
 	allowed := []string{"list-admin-tokens", "revoke-admin-token"}
-	operatorsOnly := []string{"get-captions-token", "get-streaming-token", "make-cluster-token"}
+	operatorsOnly := []string{"get-captions-token", "get-streaming-token", "make-cluster-token", "make-relay-token"}
 	refused, root := 0, newRootCaller(t, site)
 	must.WaitFor(t, "the gateway", func() bool {
 		status, _ := root.send(t, http.MethodGet, "/admin/v1/sip/openapi.json", "")
