@@ -185,6 +185,20 @@ func TestAnyNodeServesAnyRequest(t *testing.T) {
 
 	t.Run("named token", func(t *testing.T) { checkNamedTokenAcrossNodes(t, n1, n3, m.Room) })
 
+	t.Run("whip", func(t *testing.T) {
+		before := must.Get(cluster.SumMetric(must.Context(t), "sotto_cluster_proxy_requests_total"))(t)
+		for range cluster.Nodes { // the balancer takes the nodes in turn
+			publisher := publishOverWHIP(t, m)
+			publisher.send(t, http.MethodDelete, publisher.location, "", http.StatusOK)
+		}
+		forwarded := must.Get(cluster.SumMetric(must.Context(t), "sotto_cluster_proxy_requests_total"))(t) - before
+		if ingests := readMetric(t, n2, "sotto_signaling_ingests_total"); ingests != 3 || forwarded == 0 {
+			t.Errorf("%v streams on the owner, %v forwarded requests", ingests, forwarded)
+		}
+	})
+
+	t.Run("turn", func(t *testing.T) { testTURNOnTwoNodes(t, m) })
+
 	t.Run("resume", func(t *testing.T) {
 		joined := dialNode(t, cluster, n1).join(m.requestToken(n3))
 		resume := &wire.Resume{Version: wire.Version, Session: joined.Session, ResumeToken: joined.ResumeToken}
@@ -210,23 +224,9 @@ func TestAnyNodeServesAnyRequest(t *testing.T) {
 		resume.ResumeToken = "invalid"
 		wantFailure(t, s.ask(&wire.Join{Version: wire.Version, Token: "invalid", Name: "raw"}), wire.Unauthorized)
 		wantFailure(t, s.ask(resume), wire.SessionGone)
-		s.join(m.requestToken(n1))
-		s.ask(&wire.Leave{})
+		// The removal has turned the waiting room on.
+		wantFailure(t, s.ask(&wire.Join{Version: wire.Version, Token: m.requestToken(n1), Name: "raw"}), wire.InLobby)
 	})
-
-	t.Run("whip", func(t *testing.T) {
-		before := must.Get(cluster.SumMetric(must.Context(t), "sotto_cluster_proxy_requests_total"))(t)
-		for range cluster.Nodes { // the balancer takes the nodes in turn
-			publisher := publishOverWHIP(t, m)
-			publisher.send(t, http.MethodDelete, publisher.location, "", http.StatusOK)
-		}
-		forwarded := must.Get(cluster.SumMetric(must.Context(t), "sotto_cluster_proxy_requests_total"))(t) - before
-		if ingests := readMetric(t, n2, "sotto_signaling_ingests_total"); ingests != 3 || forwarded == 0 {
-			t.Errorf("%v streams on the owner, %v forwarded requests", ingests, forwarded)
-		}
-	})
-
-	t.Run("turn", func(t *testing.T) { testTURNOnTwoNodes(t, m) })
 
 	t.Run("guesses", func(t *testing.T) {
 		needNamespaces(t) // loopback has no limit of its own
