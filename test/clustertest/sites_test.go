@@ -237,7 +237,7 @@ func TestSiteLossFollowsRunbook(t *testing.T) {
 	if n1.Start(must.Context(t)) == nil { // a loaded machine can miss the check at the start
 		_ = n1.AwaitExit(must.Context(t))
 	}
-	if n1.Running() || !strings.Contains(n1.Log(), "join again") {
+	if n1.Running() || !regexp.MustCompile(`join (it )?again`).MatchString(n1.Log()) {
 		t.Fatal("a node of the lost site serves")
 	}
 	s.expectRefusal(n4, s.dbA, "n1", "former primary")
