@@ -65,6 +65,12 @@ func bootSystem(t *testing.T, base, layers, shared string, network lab.Namespace
 	}
 	nspawn := lab.StartProcess(t, network, cmd)
 	m := &machine{t: t, nspawn: nspawn}
+	t.Cleanup(func() {
+		if t.Failed() && !nspawn.Exited() && m.pid != "" {
+			journal, _ := m.try("systemctl list-jobs; journalctl --no-pager --no-hostname -n 50 -u 'sotto*'")
+			t.Logf("journal:\n%s", journal)
+		}
+	})
 	must.Eventually(t, func() error {
 		if nspawn.Exited() {
 			t.Fatalf("systemd-nspawn: %v", nspawn.AwaitExit(t))
@@ -76,12 +82,6 @@ func bootSystem(t *testing.T, base, layers, shared string, network lab.Namespace
 		}
 		_, err = m.try("systemctl is-active multi-user.target")
 		return err
-	})
-	t.Cleanup(func() {
-		if t.Failed() && !nspawn.Exited() {
-			journal, _ := m.try("journalctl --no-pager --no-hostname -n 50 -u 'sotto*'")
-			t.Logf("journal:\n%s", journal)
-		}
 	})
 	return m
 }

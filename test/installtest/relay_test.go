@@ -113,6 +113,10 @@ func TestRelayPackage(t *testing.T) {
 	}
 	must.Succeed(t, contains(m.run("echo 99999999999 > /run/sotto-turn-restart/failed; "+crash), " sleep 2\n"))
 
+	// A relay that fails at every start does not hold up the units that are ordered after it.
+	m.run("cp -p " + relayConfig + " /run/valid; echo invalid >> " + relayConfig + "; systemctl stop sotto-turn; systemctl start --no-block sotto-turn; " +
+		"timeout 60 systemd-run --quiet --wait -p After=sotto-turn.service true; cp -p /run/valid " + relayConfig + "; systemctl restart sotto-turn")
+
 	m.run("old=$(" + readPID + "); dpkg -i /mnt/test/*.deb; test $(" + readPID + ") != $old; systemctl is-enabled sotto-turn; sotto-turn ctl turn list")
 	if left := m.run("dpkg --purge sotto-turn &> /dev/null; find /etc /var/lib -name '*sotto*'; " + readPID); left != "0" {
 		t.Errorf("after the purge:\n%s", left)
