@@ -14,7 +14,7 @@ import (
 // Timeout bounds every wait. It detects a hang, and is generous because the machine may be loaded.
 const Timeout = 2 * time.Minute
 
-// The interval of Poll grows with the time that it has waited, between these limits.
+// The interval of Poll grows with the time that it has waited. With a quick check, it stays between these limits.
 const (
 	minInterval = 2 * time.Millisecond
 	maxInterval = 25 * time.Millisecond
@@ -86,6 +86,7 @@ func Eventually(t T, check func() error) {
 func Poll(ctx context.Context, check func() error) error {
 	var last error
 	for start := time.Now(); ; {
+		began := time.Now()
 		err := check()
 		if err == nil {
 			return nil
@@ -93,8 +94,11 @@ func Poll(ctx context.Context, check func() error) error {
 		if last == nil || ctx.Err() == nil { // an attempt that the context interrupted says nothing
 			last = err
 		}
+		waited := time.Since(start)
+		// A costly check, such as a command, must leave CPU time to what it waits for.
+		rest := min(3*time.Since(began), waited/8, time.Second)
 		select {
-		case <-time.After(min(max(time.Since(start)/32, minInterval), maxInterval)):
+		case <-time.After(max(min(waited/32, maxInterval), minInterval, rest)):
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", context.Cause(ctx), last)
 		}
