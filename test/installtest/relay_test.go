@@ -108,7 +108,7 @@ func TestRelayPackage(t *testing.T) {
 	// A crash is followed by a start at once, and only a further one by a pause.
 	const crash = "old=$(" + readPID + "); kill -KILL $old; until [ $(" + readPID + ") != $old ] && systemctl -q is-active sotto-turn; " +
 		"do systemctl status sotto-turn || true; sleep 0.05; done"
-	if out := m.run(crash + "; test -s /run/sotto-turn-restart/failed"); strings.Contains(out, " sleep 2\n") {
+	if out := m.run("rm -f /run/sotto-turn-restart/failed; " + crash + "; test -s /run/sotto-turn-restart/failed"); strings.Contains(out, " sleep 2\n") {
 		t.Errorf("the first restart has waited:\n%s", out)
 	}
 	must.Succeed(t, contains(m.run("echo 99999999999 > /run/sotto-turn-restart/failed; "+crash), " sleep 2\n"))
