@@ -15,13 +15,15 @@ func (m *clusterMachine) failNextStart() {
 cat >postgres <<'END'
 #!/bin/sh
 case "$*" in *--config-file=*) rm /run/sotto-postgres/detach 2>/dev/null;; *) false;; esac || exec "$0.real" "$@"
+rm -f /run/sotto-postgres/polled
 "$0.real" "$@" &
-until [ -S /run/sotto-postgres/.s.PGSQL.8451 ]; do sleep 0.1; done
+# Patroni records no failure for a process that has ended before its first poll.
+until [ -S /run/sotto-postgres/.s.PGSQL.8451 ] && [ -e /run/sotto-postgres/polled ]; do sleep 0.1; done
 { sleep 3; rm /run/sotto-postgres/hide; } &
 END
 cat >pg_isready <<'END'
 #!/bin/sh
-[ "$1" = --quiet ] || [ ! -e /run/sotto-postgres/hide ] || exit 2
+[ "$1" = --quiet ] || [ ! -e /run/sotto-postgres/hide ] || { touch /run/sotto-postgres/polled; exit 2; }
 exec "$0.real" "$@"
 END
 chmod 755 postgres pg_isready`)
