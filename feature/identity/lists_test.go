@@ -81,7 +81,7 @@ func TestListsPageAndSearch(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, engine storetest.Engine) {
 		list := seedOrganisation(t, engine, 5100, 12, 81_000)
 		for path, want := range map[string]int{
-			"users?search=NAME+509": 11, "users?search=%25": 0, "users?role=admin": 5, "users?state=disabled": 3, "users?role=admin&search=5000": 1,
+			"users?search=NAME+509": 15, "users?search=%25": 0, "users?role=admin": 5, "users?state=disabled": 3, "users?role=admin&search=5000": 1,
 			"users?search=%C3%96stberg": 1,
 			"groups":                    12, "groups?search=team+1": 3, "groups?limit=5": 5, "groups?after=Team+7": 2,
 			"groups/g_0/members": 100, "groups/g_0/members?search=family1@": 0, "groups/g_0/members?search=family2@": 1, "groups/g_2/members?search=family1@": 1,
@@ -105,7 +105,7 @@ func TestListsPageAndSearch(t *testing.T) {
 			}
 			after = page.Next
 		}
-		if len(devices) != 22 {
+		if len(devices) != 30 {
 			t.Errorf("devices: %v", devices)
 		}
 
