@@ -187,6 +187,7 @@ type Room struct {
 
 	replacements             *rate.Limiter // of closed channels by new ones
 	queuedBytes, flightBytes atomic.Int64  // of all members
+	size                     atomic.Int64  // len(members)
 
 	mu      sync.Mutex
 	members map[*Member]bool // false until it has an association
@@ -203,6 +204,7 @@ func (r *Room) Join(id string, conn net.Conn) *Member {
 	m := newMember(r, id, conn)
 	r.mu.Lock()
 	r.members[m] = false
+	r.size.Store(int64(len(r.members)))
 	r.mu.Unlock()
 	r.hub.work.Go(m.run)
 	return m
@@ -224,6 +226,7 @@ func (r *Room) remove(m *Member) {
 		r.hub.counters.members.Add(-1)
 	}
 	delete(r.members, m)
+	r.size.Store(int64(len(r.members)))
 }
 
 // isConnecting reports whether a new member has yet to complete the SCTP handshake.

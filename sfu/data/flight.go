@@ -78,11 +78,13 @@ func (m *Member) updateFlight(a *sctp.Association) (age time.Duration) {
 }
 
 // maySend reports whether SCTP may take a message. Half of Config.TotalBytes is for messages in flight,
-// and a room gets no more of that than it leaves to the others.
+// and a room gets no more of that than it leaves to the others. Its members have equal shares, so that a
+// few stalled receivers cannot take it all, and then others after their eviction.
 func (m *Member) maySend(msg *message) bool {
-	own := m.flight.bytes.Load()
+	own, room := m.flight.bytes.Load(), m.room.flightBytes.Load()
 	free := int64(m.hub.cfg.TotalBytes/2) - m.hub.flightBytes.Load()
-	if own+int64(len(msg.b)) <= minFlightBytes || own < maxFlightBytes && m.room.flightBytes.Load() < free {
+	hasShare := room < free && own*m.room.size.Load() < (room+free)/2
+	if own+int64(len(msg.b)) <= minFlightBytes || own < maxFlightBytes && hasShare {
 		return true
 	}
 	m.flight.blocked.Store(true)
