@@ -95,7 +95,7 @@ func Poll(ctx context.Context, check func() error) error {
 			last = err
 		}
 		waited := time.Since(start)
-		// A costly check, such as a command, must leave CPU time to what it waits for.
+		// A costly check, such as a command, must not starve the server of CPU time.
 		rest := min(3*time.Since(began), waited/8, time.Second)
 		select {
 		case <-time.After(max(min(waited/32, maxInterval), minInterval, rest)):
