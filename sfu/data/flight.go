@@ -79,7 +79,7 @@ func (m *Member) updateFlight(a *sctp.Association) (age time.Duration) {
 
 // maySend reports whether SCTP may take a message. Half of Config.TotalBytes is for messages in flight,
 // and a room gets no more of that than it leaves to the others. Its members have equal shares, so that a
-// few stalled receivers cannot take it all, and then others after their eviction.
+// few stalled receivers cannot starve the rest.
 func (m *Member) maySend(msg *message) bool {
 	own, room := m.flight.bytes.Load(), m.room.flightBytes.Load()
 	free := int64(m.hub.cfg.TotalBytes/2) - m.hub.flightBytes.Load()
