@@ -215,6 +215,7 @@ func (r *Room) add(m *Member) {
 	defer r.mu.Unlock()
 	if !r.members[m] {
 		r.members[m] = true
+		r.size.Store(int64(len(r.members))) // a resumed member has not joined
 		r.hub.counters.members.Add(1)
 	}
 }
