@@ -51,7 +51,7 @@ func TestRestrictedDeviceGetsNoCredentialOrExport(t *testing.T) {
 	})
 	for _, route := range listAdminRoutes(t, root) {
 		method, path := route.Split()
-		returnsSecretOrFile := slices.ContainsFunc([]string{"token", "export-", "download-recording", "create-application-key", "create-stream-key"}, func(part string) bool {
+		returnsSecretOrFile := slices.ContainsFunc([]string{"token", "export-", "download-recording", "create-application-key", "create-stream-key", "open-meeting", "reset-links"}, func(part string) bool {
 			return strings.Contains(route.Operation, part)
 		})
 		switch {
