@@ -1,12 +1,16 @@
 // Package gcdefer postpones garbage collection during a burst of allocations, such as the activation
-// of a lost node's meetings. GOMEMLIMIT still applies.
+// of a lost node's meetings. The garbage that it allows is limited to a share of the memory.
 package gcdefer
 
 import (
+	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/memquota"
 )
 
 const (
@@ -18,6 +22,9 @@ const (
 	// busyPercent is GOGC from busyRate requests a second on. It is Go's default.
 	busyPercent = 100
 	busyRate    = 256
+
+	// garbageShare limits a raised GOGC: garbage may take about one of this many parts of the memory.
+	garbageShare = 8
 )
 
 var state struct {
@@ -25,6 +32,7 @@ var state struct {
 	configured int
 	raised     int // 0: the configured value applies
 	until      time.Time
+	following  bool // the next collection calls applyPercent
 }
 
 // Begin lets the heap grow for a while, for work that media waits for. Further calls in that time do nothing.
@@ -43,15 +51,41 @@ func raisePercent(to int) {
 	if state.raised >= to {
 		return
 	}
-	previous := debug.SetGCPercent(to)
-	if previous < 0 || previous > to {
-		debug.SetGCPercent(previous)
-	}
 	if state.raised == 0 {
-		state.configured = previous
+		state.configured = readMetric("/gc/gogc:percent")
 	}
 	state.raised, state.until = to, time.Now().Add(duration)
+	applyPercent()
 	scheduleRestore(to, duration)
+}
+
+// applyPercent raises GOGC as far as the live heap leaves room, and does so again after the next
+// collection, because the burst may be a client that fills the heap. The caller holds the lock.
+func applyPercent() {
+	if state.raised == 0 || state.configured < 0 {
+		return
+	}
+	live := readMetric("/gc/heap/live:bytes") + readMetric("/gc/scan/stack:bytes") // what GOGC multiplies
+	affordable := 100 * memquota.Share(garbageShare) / max(live, 1)
+	if next := max(state.configured, min(state.raised, affordable)); next != readMetric("/gc/gogc:percent") {
+		debug.SetGCPercent(next)
+	}
+	if state.following {
+		return
+	}
+	state.following = true
+	runtime.AddCleanup(new(*byte), func(struct{}) {
+		state.Lock()
+		defer state.Unlock()
+		state.following = false
+		applyPercent()
+	}, struct{}{})
+}
+
+func readMetric(name string) int {
+	sample := []metrics.Sample{{Name: name}}
+	metrics.Read(sample)
+	return int(sample[0].Value.Uint64())
 }
 
 // scheduleRestore keeps no timer for others to reset, because callers may be in different synctest bubbles.

@@ -1,11 +1,17 @@
 package gcdefer
 
 import (
+	"runtime"
 	"runtime/debug"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/system/memquota"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
+
+func init() { debug.SetMemoryLimit(memquota.MinBytes) }
 
 func TestSettingIsRestored(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
@@ -60,4 +66,27 @@ func TestRelaxLastsFromItsLastCall(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A client may fill the heap after the burst has begun, and keep the burst going.
+func TestGarbageTakesOnlyItsShare(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(25))
+	awaitPercent := func(least, most int) {
+		t.Helper()
+		must.WaitFor(t, "GOGC to follow the live heap", func() bool {
+			Relax()
+			runtime.GC()
+			got := readMetric("/gc/gogc:percent")
+			return least <= got && got <= most
+		})
+	}
+	awaitPercent(busyPercent, busyPercent)
+	held := make([]byte, 2*memquota.Share(garbageShare))
+	awaitPercent(45, 50)
+	more := make([]byte, 3*memquota.Share(garbageShare))
+	awaitPercent(25, 25)
+	runtime.KeepAlive(held)
+	runtime.KeepAlive(more)
+	awaitPercent(busyPercent, busyPercent)
+	must.WaitFor(t, "the configured GOGC", func() bool { return readMetric("/gc/gogc:percent") == 25 })
 }
