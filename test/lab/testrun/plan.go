@@ -53,7 +53,7 @@ func planCI(t *tree) plan {
 		case u.isBrowserFile() || u.isEndToEnd():
 		case slices.ContainsFunc(u.imports, func(name string) bool { return slices.Contains(labPackages, name) }):
 			withBinary = append(withBinary, testPackage(u.name).withSuites(ciTools))
-		default:
+		case t.hasLongTests(u): // `make test` has run all tests of the others
 			packages = append(packages, u.name)
 		}
 	}

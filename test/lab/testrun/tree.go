@@ -132,6 +132,13 @@ func (t *tree) listUnits() []*unit {
 	})
 }
 
+// hasLongTests reports whether -short or a missing tool can shorten the tests of a package. Tests skip
+// only through package suite or testing.Short, which archtest.Skips enforces.
+func (t *tree) hasLongTests(u *unit) bool {
+	dependencies := t.findDependencies(append([]string{u.name}, u.imports...)...)
+	return dependencies["test/lab/suite"] || strings.Contains(u.source, "testing.Short")
+}
+
 // findDependencies returns the given packages or files, and all that they import.
 func (t *tree) findDependencies(names ...string) map[string]bool {
 	found := map[string]bool{}

@@ -41,9 +41,9 @@ export const exclusive = ['meeting.test.mjs']`,
 	var packages []listedPackage
 	for _, p := range []struct{ dir, name, imports, testImports, tests string }{
 		{"cmd/sotto", "main", "sfu feature/sip feature/messaging", "", ""},
-		{"test/lab/tones", "", "", "", ""},
+		{"test/lab/tones", "", "test/lab/suite", "", ""},
 		{"internal/media/rtp", "", "", "", "-"},
-		{"sfu", "", "internal/media/rtp", "", "-"},
+		{"sfu", "", "internal/media/rtp", "", "if testing.Short() {}"},
 		{"feature/sip", "", "sfu", "test/lab/tones", "-"},
 		{"feature/messaging", "", "", "", "-"},
 		{"test/phonetest", "", "", "test/lab/suite", "suite.Require(t, suite.SIP)"},
@@ -100,7 +100,7 @@ func TestPlanAll(t *testing.T) {
 	const all = "browsers,console,sip,turn"
 	example := newExampleTree(t)
 	for _, c := range []struct{ selection, suites, want string }{
-		{"", all, "messaging sip rtp sfu turntest console.test.mjs phonetest dial.test.mjs meeting.test.mjs"},
+		{"", all, "sfu messaging sip rtp turntest console.test.mjs phonetest dial.test.mjs meeting.test.mjs"},
 		{"sip", "sip", "phonetest dial.test.mjs"},
 		{"turn,browsers", "turn,browsers", "turntest meeting.test.mjs"},
 		{"timing", "timing", "cpu.test.ts meeting.test.mjs"},
@@ -123,6 +123,14 @@ func TestPlanAll(t *testing.T) {
 		if _, err := planAll(example, selection); err == nil || !strings.Contains(err.Error(), "browsers, console, sip, turn") {
 			t.Errorf("SUITE=%s: %v", selection, err)
 		}
+	}
+}
+
+func TestCIRepeatsOnlyPackagesWithLongTests(t *testing.T) {
+	jobs := slices.Concat(planCI(newExampleTree(t))...)
+	got := jobs[slices.IndexFunc(jobs, func(j job) bool { return j.name == "packages" })].packages
+	if want := []string{"./sfu", "./feature/sip"}; !slices.Equal(got, want) {
+		t.Errorf("make ci runs %q, want %q", got, want)
 	}
 }
 
