@@ -171,19 +171,16 @@ func (r *sharedResources) governUplink(u uplink.Usage) (ignore bool) {
 }
 
 // govern measures the resources, unless the node is idle. A standby is not: a takeover can fill its uplink at once.
-func (r *sharedResources) govern(n *Node, shards []loadSample, idle bool) {
+// It reports whether the node's own queues are congested, which the bandwidth estimators should ignore.
+func (r *sharedResources) govern(n *Node, shards []loadSample, idle bool) (isCongested bool) {
 	r.governProcess(r.processMeter.Measure(time.Now()), shards)
 	if idle {
 		r.governQuota(cpuquota.Usage{}, nil)
 		r.governUplink(uplink.Usage{})
-		return
+		return false
 	}
 	r.governQuota(r.quotaMeter.Measure(time.Now()), shards)
-	if r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) || r.quota.reduced || r.process.reduced {
-		for _, s := range n.shards {
-			s.post(s.router.IgnoreLocalCongestion)
-		}
-	}
+	return r.governUplink(r.uplinkMeter.Measure(time.Now(), countOfferedMedia(n))) || r.quota.reduced || r.process.reduced
 }
 
 func countOfferedMedia(n *Node) (m uplink.Media) {

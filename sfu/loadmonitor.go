@@ -57,12 +57,12 @@ func (m *loadMonitor) run() {
 		case <-time.After(wait):
 		}
 		samples := m.sampleShards()
-		for i, sample := range samples {
+		isCongested := m.shared.govern(n, samples, before.Sessions+before.StandbySessions == 0)
+		for i, sample := range samples { // as govern has corrected them
 			m.governors[i].addSample(sample)
 		}
 		if m.mayShed {
-			m.shared.govern(n, samples, before.Sessions+before.StandbySessions == 0)
-			m.governShards(samples)
+			m.governShards(samples, isCongested)
 		}
 		m.balancer.balanceShards(n, m.governors, n.now())
 		load := n.Load()
@@ -106,8 +106,13 @@ func (m *loadMonitor) sampleShards() []loadSample {
 }
 
 // governShards publishes the node's state, and reduces or restores video.
-func (m *loadMonitor) governShards(samples []loadSample) {
+func (m *loadMonitor) governShards(samples []loadSample, isCongested bool) {
 	n, shared := m.node, max(m.shared.process.reduction, m.shared.quota.reduction, m.shared.uplink.reduction)
+	if isCongested {
+		for _, s := range n.shards {
+			s.post(s.router.IgnoreLocalCongestion)
+		}
+	}
 	levels, used := make([]int, len(samples)), 0.0
 	n.mu.Lock()
 	for i, g := range m.governors {

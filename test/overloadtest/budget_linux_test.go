@@ -55,7 +55,12 @@ func awaitMedia(t *testing.T, p *probe.Participant, after time.Time) {
 // node refuses another and tells everyone why.
 func (n *limitedNode) expectProtection(first []*probe.Participant, from time.Time, resource sfu.Resource, found string) {
 	t, until := n.t, from.Add(30*time.Second)
-	awaitMedia(t, first[0], until)
+	const readings = 5 // the use falls with each reduction and then rises slowly, so one reading says little
+	var used float64
+	for left := readings - 1; left >= 0; left-- {
+		awaitMedia(t, first[0], until.Add(-time.Duration(left)*4*time.Second))
+		used += n.readMetric("sotto_sfu_budget_"+string(resource)+"_used_ratio") / readings
+	}
 	frames := map[wire.Source]int{}
 	for _, p := range first {
 		for track, arrivals := range p.Arrivals() {
@@ -68,7 +73,6 @@ func (n *limitedNode) expectProtection(first []*probe.Participant, from time.Tim
 	}
 	sent := until.Sub(from) * time.Duration(len(first)*(len(first)-1))
 	audio, video := float64(frames[wire.Microphone])/float64(sent/probe.AudioInterval), float64(frames[wire.Camera])/float64(sent/probe.VideoInterval)
-	used := n.readMetric("sotto_sfu_budget_" + string(resource) + "_used_ratio")
 	t.Logf("the first meeting got %.2f %% of its audio and %.2f %% of its video; %.0f %% of the resource is used", 100*audio, 100*video, 100*used)
 	if audio < 0.99 || video < 0.95 || used < 0.5 {
 		t.Error("want 99 %, 95 % and at least half")
@@ -133,6 +137,9 @@ func TestCPUQuotaSparesTheFirstMeeting(t *testing.T) {
 	n.setQuota(n.measureCores(first[0]) / 2)
 	t.Logf("the quota is %.3f cores", n.cores)
 	n.expectProtection(first, time.Now(), sfu.ResourceCPUQuota, "the CPU quota is nearly used up")
+	if strings.Contains(n.Log(), "moved off a busy shard") {
+		t.Error("sessions moved, which stops both shards and cannot help under a quota")
+	}
 }
 
 // measureCores returns the node's use of CPU time once the bandwidth estimates have risen.
