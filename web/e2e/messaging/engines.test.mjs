@@ -101,7 +101,7 @@ test('a browser without WebRTC is told so in the preview, at the join and as a v
   await guest.click('new')
   await guest.see('.room-encryption', 'WebRTC')
   await guest.click('join')
-  await guest.see('body', 'use a different one')
+  await guest.see('body', 'does not support WebRTC')
   await guest.page.goto(guest.page.url().replace('/m/', '/watch/'))
   await guest.see('body', 'WebRTC')
   await guest.page.close()
