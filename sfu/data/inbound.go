@@ -187,7 +187,7 @@ func (c *inboundMeter) applySack(sack []byte) {
 	tsn := binary.BigEndian.Uint32(sack[tsnOffset:])
 	hasGaps := len(sack) >= gapCountOffset+2 && binary.BigEndian.Uint16(sack[gapCountOffset:]) > 0
 	if window := int(binary.BigEndian.Uint32(sack[windowOffset:])); window > 0 && !c.hasReset { // a full buffer may be overfull
-		buffered := receiveBuffer - window
+		buffered := max(0, receiveBuffer-window)
 		c.unread = min(c.unread, buffered)
 		if !c.hasSack || tsn != c.ackedTSN || hasGaps { // repeated SACKs may have been built together
 			c.unread = max(c.unread, buffered-c.readSinceSack)
