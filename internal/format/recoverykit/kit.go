@@ -150,8 +150,11 @@ func parseFields(text string) (_ Kit, err error) {
 	}
 	k := Kit{Signed: values["backups"] == "signed"}
 	for _, f := range k.listFields() {
+		*f.value = values[f.name]
 		// Up to version 1.2.0, a value could be the undecoded content of a file, less its last byte.
-		*f.value = strings.TrimRight(string(textfile.Decode([]byte(values[f.name]))), "\r\n\ufffd")
+		if decoded := string(textfile.Decode([]byte(*f.value))); decoded != *f.value {
+			*f.value = strings.TrimRight(decoded, "\r\n\ufffd")
+		}
 	}
 	return k, nil
 }

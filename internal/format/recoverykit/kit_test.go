@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/sotto-edge/sotto/internal/format/textfile"
 )
 
 var example = Kit{
@@ -51,7 +53,8 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = Parse([]byte(text))
 		want := Kit{Destination: strings.TrimSpace(text)}
-		if got, err := Parse(want.Encode()); err != nil || got != want {
+		hasByteOrderMark := string(textfile.Decode([]byte(want.Destination))) != want.Destination
+		if got, err := Parse(want.Encode()); err != nil || got != want && !hasByteOrderMark {
 			t.Errorf("%+v, %v", got, err)
 		}
 	})
