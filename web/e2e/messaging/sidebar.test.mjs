@@ -44,7 +44,7 @@ test('the sidebar renders the first rows, and reaches the last by search and by 
   const rows = alice.page.locator('.msg-space')
   assert.equal(await rows.count(), 40)
   await alice.page.fill('#msg-search', 'Space 1.')
-  await alice.openSpace('Space 1.')
+  await alice.page.press('#msg-search', 'Enter') // the exact match comes before the more recent ones
   await alice.see('.msg-space[aria-current=page]', 'Space 1.')
   await alice.audit()
   await alice.page.hover('.msg-spaces')

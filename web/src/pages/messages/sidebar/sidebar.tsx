@@ -1,7 +1,7 @@
 // The list of spaces, with a search of their titles and of the directory.
 
 import type { Ref, VNode } from 'preact';
-import { matchesQuery } from '../../../lib/namesearch';
+import { sortMatches } from '../../../lib/namesearch';
 import { useRef, useState } from 'preact/hooks';
 import { IconButton } from '../../../ui/components/button';
 import { Icon } from '../../../ui/components/icon';
@@ -66,12 +66,16 @@ export function Sidebar({ selected, input, searchButton, onSearch }: SidebarProp
 
 function Results({ query, selected, onSearch }: { query: string } & Pick<SidebarProps, 'selected' | 'onSearch'>): VNode {
   const messaging = useMessaging();
-  const spaces = useSelector((client) => listSpacesInOrder(client).filter((space) => (query ? matchesQuery(titleOf(client, space), query) : isListed(space, selected))));
+  const spaces = useSelector((client) => {
+    const all = listSpacesInOrder(client);
+    if (!query) return all.filter((space) => isListed(space, selected));
+    return sortMatches(all.map((space) => ({ space, name: titleOf(client, space) })), query).map(({ space }) => space);
+  });
   const found = useDirectorySearch(query);
   const people = found.people.filter(({ account }) => !spaces.some((space) => space.info.peer === account));
   return (
     <>
-      <SpaceList key={query} spaces={spaces} selected={selected} />
+      <SpaceList key={query} spaces={spaces} selected={selected} isRanked={query !== ''} />
       {people.length > 0 && <h2>{m('searchPeople')}</h2>}
       <ul>
         {people.map((person) => (

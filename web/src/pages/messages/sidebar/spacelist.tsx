@@ -10,10 +10,10 @@ import { SpaceRow } from './spacerow';
 const rowsPerStep = 40;
 
 /** Renders the first rows and the selected one, and more as the end of the list approaches. */
-export function SpaceList({ spaces, selected }: { spaces: readonly Space[]; selected: string }): VNode {
+export function SpaceList({ spaces, selected, isRanked }: { spaces: readonly Space[]; selected: string; isRanked: boolean }): VNode {
   const [limit, setLimit] = useState(rowsPerStep);
   const shown = spaces.filter(({ id }, i) => i < limit || id === selected);
-  const favorites = useSelector(() => shown.filter((space) => space.favorite));
+  const favorites = useSelector(() => shown.filter((space) => space.favorite && !isRanked));
   const others = shown.filter((space) => !favorites.includes(space));
   const renderRows = (rows: readonly Space[]): VNode[] => rows.map((space) => <SpaceRow key={space.id} space={space} isSelected={space.id === selected} />);
   return (

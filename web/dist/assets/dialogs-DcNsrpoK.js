@@ -1,1 +1,0 @@
-export{t}from"./dialogs-LNPy2Q42.js";

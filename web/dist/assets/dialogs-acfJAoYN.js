@@ -1,0 +1,1 @@
+export{t}from"./dialogs-DjEMei7A.js";

@@ -1,0 +1,1 @@
+import{Ii as e}from"./index-tAFbh2PA.js";var t=e(`history`);export{t};

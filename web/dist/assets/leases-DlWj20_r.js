@@ -1,1 +1,0 @@
-export{n as sendStoredChanges}from"./leases-hO0Vk1Pj.js";
