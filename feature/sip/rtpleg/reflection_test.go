@@ -3,6 +3,8 @@ package rtpleg
 import (
 	"net/netip"
 	"testing"
+
+	"github.com/sotto-edge/sotto/internal/media/rtp"
 )
 
 func TestUntrustedSDPCannotNameAThirdParty(t *testing.T) {
@@ -28,9 +30,21 @@ func TestSuspendedLegSendsNothing(t *testing.T) {
 	if sent := e.Stats().PacketsSent; sent != 0 {
 		t.Errorf("%d packets sent while suspended", sent)
 	}
+	// Whatever the leg has sent, RTCP included, is queued ahead of this datagram.
+	const marker = "marker"
+	if _, err := p.conn.WriteToUDPAddrPort([]byte(marker), p.addr); err != nil {
+		t.Fatal(err)
+	}
+	if first := p.receive(); string(first) != marker {
+		t.Fatalf("the suspended leg sent %x", first)
+	}
 	e.SuspendSending(false)
 	r.advance(1)
-	if first := p.receiveRTP(); first.PayloadType != 0 {
-		t.Errorf("the first datagram has payload type %d, want PCMU", first.PayloadType)
+	first := p.receive()
+	if rtp.IsRTCP(first) { // a report may be due in the same tick
+		first = p.receive()
+	}
+	if payloadType := first[1] & 0x7f; payloadType != 0 {
+		t.Errorf("the first RTP packet has payload type %d, want PCMU", payloadType)
 	}
 }
