@@ -18,6 +18,9 @@ const (
 	// longProbeRetry is the wait after a long probe has failed, and longProbeDrainTime the time that its queue needs.
 	longProbeRetry     = 6 * time.Second
 	longProbeDrainTime = 300 * time.Millisecond
+	// A long probe may lose one packet beyond the tolerance, and four more for each percent of inherent loss, up to maxExcessPackets.
+	excessPacketsPerLoss = 400
+	maxExcessPackets     = 10
 	// bucketMemory is the time after which probes are short again.
 	bucketMemory = 2 * time.Minute
 )
@@ -31,6 +34,7 @@ type bucketDetector struct {
 	failedAt       mono.Time
 	probeTime      time.Duration // of long probes; it at least doubles each time one is misleading too
 	received, lost int           // bytes of the current probe as of the previous feedback packet
+	excessLoss     float64       // bytes that the current probe has recently lost beyond the tolerance
 }
 
 // isSuspected reports whether a probe was misleading, and none has passed near its bitrate since.
@@ -73,7 +77,7 @@ func (b *bucketDetector) recordPolicer(target, limit Bitrate, now mono.Time) {
 
 // startProbe returns the minimum duration of a probe that starts now.
 func (b *bucketDetector) startProbe(now mono.Time) time.Duration {
-	b.received, b.lost = 0, 0
+	b.received, b.lost, b.excessLoss = 0, 0, 0
 	if !b.isSuspected() && !b.isOnProbation(now) || now.Sub(b.failedAt) > bucketMemory {
 		b.probeTime, b.failedRate = 0, 0
 	}
@@ -83,9 +87,12 @@ func (b *bucketDetector) startProbe(now mono.Time) time.Duration {
 	return minProbeTime
 }
 
-// isEmptied reports whether this feedback packet shows a queue or heavy loss, either of which ends a long probe.
-func (b *bucketDetector) isEmptied(p *probeCluster, o *observation, lossTolerance float64) bool {
+// isEmptied reports whether feedback shows a queue or lasting loss, either of which ends a long probe.
+// Random loss exceeds the tolerance in some of a long probe's feedback packets, so the excess is summed, and
+// a lossy link may have more of it (TestVideoRecoversOnALossyLink).
+func (b *bucketDetector) isEmptied(p *probeCluster, o *observation, lossTolerance, inherentLoss float64) bool {
 	received, lost := p.received-b.received, p.lost-b.lost
 	b.received, b.lost = p.received, p.lost
-	return o.latest > o.threshold || lost > packetSize && float64(lost) > lossTolerance*float64(received+lost)
+	b.excessLoss = max(b.excessLoss+float64(lost)-lossTolerance*float64(received+lost), 0)
+	return o.latest > o.threshold || b.excessLoss > packetSize*min(1+excessPacketsPerLoss*inherentLoss, maxExcessPackets)
 }

@@ -254,7 +254,7 @@ func (e *Estimator) applyLoss(o *observation) {
 
 func (e *Estimator) applyProbeResult(o *observation) {
 	r := &e.rate
-	switch result, rate := e.probe.evaluate(o, e.delay.spread(), e.loss.tolerance()); result {
+	switch result, rate := e.probe.evaluate(o, e.delay.spread(), e.loss.tolerance(), e.loss.inherent); result {
 	case probePassed:
 		r.set(max(r.target, rate))
 		if r.increasedAt = o.now; rate > r.capacity.rate {

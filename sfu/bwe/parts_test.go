@@ -127,7 +127,7 @@ func TestProbeControllerMeasuresTheLink(t *testing.T) {
 				c.cluster.addReceived(id, packetResult{now, free, 300})
 			}
 		}
-		got, rate := c.evaluate(&observation{feedbackTiming: testTiming, now: now}, 0, minLimitLoss)
+		got, rate := c.evaluate(&observation{feedbackTiming: testTiming, now: now}, 0, minLimitLoss, 0)
 		if shown := min(link, initialProbeFactor*Mbps); got != want || rate < 0.95*shown || rate > 1.05*shown {
 			t.Errorf("%.0f bit/s: result %d with %.0f bit/s", link, got, rate)
 		}

@@ -140,10 +140,10 @@ func (c *probeController) addSent(size int, now mono.Time) probeID {
 }
 
 // evaluate returns the result of the probe and the bitrate that it has shown, once feedback has covered it.
-// lossTolerance is the loss fraction that is no sign of a limit.
-func (c *probeController) evaluate(o *observation, spread smoothedDelay, lossTolerance float64) (probeResult, Bitrate) {
+// lossTolerance is the loss fraction that is no sign of a limit, and inherentLoss the one that the path has at any bitrate.
+func (c *probeController) evaluate(o *observation, spread smoothedDelay, lossTolerance, inherentLoss float64) (probeResult, Bitrate) {
 	p := &c.cluster
-	if c.isLong() && c.bucket.isEmptied(p, o, lossTolerance) {
+	if c.isLong() && c.bucket.isEmptied(p, o, lossTolerance, inherentLoss) {
 		c.state, c.nextAt, c.queuedUntil = probeIdle, o.now.Add(longProbeRetry), o.now.Add(o.responseTime()+longProbeDrainTime)
 	}
 	if c.state != probeWaiting || p.received+p.lost < p.sent && o.now.Sub(p.endedAt) < 2*(o.rtt+o.interval) {

@@ -56,6 +56,26 @@ func TestCommonLinks(t *testing.T) {
 	}
 }
 
+// A policer, or a burst of loss that resembles one, makes the probes long. They must pass despite random loss.
+func TestVideoRecoversOnALossyLink(t *testing.T) {
+	for _, link := range []accesslink.Profile{{Loss: 0.05}, {Loss: 0.1}, {Loss: 0.02, LossRun: 4}} {
+		for seed := range limitRuns[uint64](4) {
+			n := newNetwork(t, seed, []time.Duration{20 * ms, 150 * ms}[seed%2])
+			n.addCamera()
+			n.play(3 * sec)
+			n.setLink(accesslink.Profile{Police: 300, Bucket: 30_000})
+			n.play(8 * sec)
+			n.setLink(link)
+			for from := n.now; n.measure(sec).layer < 1.9; {
+				if n.now.Sub(from) > 40*sec {
+					t.Errorf("loss %v in runs of %v, seed %d: the top layer has not returned", link.Loss, link.LossRun, seed)
+					break
+				}
+			}
+		}
+	}
+}
+
 // drawLink returns a link on which audio and the lowest layer fit, and whether a download shares it.
 func drawLink(random *rand.Rand) (link accesslink.Profile, download bool) {
 	draw := func(low, high float64) float64 { return math.Round(low * math.Pow(high/low, random.Float64())) }
