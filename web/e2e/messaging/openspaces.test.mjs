@@ -153,3 +153,18 @@ test('a contact rule hides an open space and refuses the join', options, async (
   const ticket = Buffer.from(await callKms('joinResource', budget, toKmsTitle(title), challenge), 'base64url').toString('base64')
   assert.equal((await callApi(bob, 'POST', `/open-spaces/${budget}/members`, { challenge, ticket })).code, 'not_found')
 })
+
+test('the directory lists the best match first', options, async () => {
+  for (const title of ['Support', 'Billing support']) {
+    await bob.page.goto(`${server.url}/messages`)
+    await bob.click('new-conversation')
+    await bob.click('new-group', bob.page.locator('.menu'))
+    await bob.page.fill('#msg-title', title)
+    await bob.page.check('#msg-open')
+    await bob.click('confirm')
+    await bob.see('[data-access=open]')
+  }
+  assert.deepEqual(await browseSpaces(), ['Billing support', 'Support'])
+  await bob.page.fill('.msg-browse input', 'support')
+  await until('the whole title comes first', async () => (await bob.page.locator('.msg-browse bdi').allTextContents()).join() === 'Support,Billing support')
+})

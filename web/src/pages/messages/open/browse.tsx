@@ -4,7 +4,7 @@ import './open.css';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { OpenSpace } from '../../../lib/messaging/openspaces';
-import { matchesQuery } from '../../../lib/namesearch';
+import { sortMatches } from '../../../lib/namesearch';
 import { Button } from '../../../ui/components/button';
 import { Dialog, useCloseDialog } from '../../../ui/components/dialog';
 import { ErrorNotice, Notice } from '../../../ui/components/feedback';
@@ -46,7 +46,7 @@ function useListing(): Listing {
 export function BrowseDialog(): VNode {
   const listing = useListing();
   const [query, setQuery] = useState('');
-  const matching = listing.spaces.filter(({ title }) => matchesQuery(title, query.trim()));
+  const matching = sortMatches(listing.spaces.map((space) => ({ space, name: space.title })), query.trim()).map(({ space }) => space);
   return (
     <Dialog name="browse-spaces" title={s('browse')} initialFocus={['input']}>
       <div class="msg-browse" onKeyDown={(e) => moveFocus(e, 'input, button')}>

@@ -1,0 +1,1 @@
+import{Ii as e}from"./index-Dwi5MckR.js";var t=e(`calendar`);export{t};

@@ -1,1 +1,0 @@
-export{t}from"./dialogs-DjEMei7A.js";

@@ -1,0 +1,1 @@
+export{t}from"./dialogs-BrqfBd8w.js";

@@ -1,1 +1,0 @@
-import{Ii as e}from"./index-tAFbh2PA.js";var t=e(`history`);export{t};

@@ -1,1 +1,0 @@
-import"./playerdialog-PrNfQFrJ.js";import{Pi as e,hi as i,qr as r}from"./index-tAFbh2PA.js";import{n,t}from"./recordinglist-C3ydAANL.js";function a({app:a,state:o}){let s=n(a,o.room);return o.dialog===`recordings`?i(r,{name:`recordings`,title:e(`recordings.title`),onClose:()=>a.dialog(``),children:i(t,{model:s})}):null}export{a as RecordingsDialog};

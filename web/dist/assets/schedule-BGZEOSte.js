@@ -1,0 +1,1 @@
+import{Di as e,Ii as t}from"./index-Dwi5MckR.js";var n=e(t(`schedule`));export{n as t};

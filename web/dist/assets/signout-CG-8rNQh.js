@@ -1,1 +1,0 @@
-export{t as confirmSignOut,n as signOut}from"./signout-CT6Kfo6X.js";

@@ -1,0 +1,1 @@
+export{n as playSound}from"./sounds-YCRtCXhE.js";
