@@ -118,7 +118,8 @@ func newSharedResources(uplinkRate int64, base governor) sharedResources {
 }
 
 // governQuota also corrects the shards' samples: a throttled thread looks busy and behind, but it is
-// the quota that is short.
+// the quota that is short. If other work uses so much of it that the quota's governor will never
+// reduce video, the samples stay as they are, so that the shards' governors can.
 func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
 	if u.Cores == 0 {
 		r.quota.addSample(0, 0, false)
@@ -128,6 +129,8 @@ func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
 	for i, s := range shards {
 		if u.Throttled {
 			u.Share = max(u.Share, backlogDemand*s.backlog)
+		}
+		if u.Throttled && media+maxOtherShare >= sharedShedFrom {
 			shards[i] = loadSample{utilization: min(s.utilization, u.Cores, cool), packetRate: s.packetRate}
 		}
 	}

@@ -74,6 +74,20 @@ func TestOverflowUnderAQuotaShedsMostVideoAtOnce(t *testing.T) {
 	}
 }
 
+func TestSaturatedShardShedsVideoWhileOtherWorkUsesTheQuota(t *testing.T) {
+	for _, cores := range []float64{1, 2, 2.5, 3, 4, 16} {
+		r, thread := newSharedResources(0, newTestGovernor(35)), newTestGovernor(35)
+		for range 50 {
+			shards := []loadSample{{utilization: 1, backlog: 1, overflowed: true, packetRate: 100_000}}
+			r.governQuota(cpuquota.Usage{Cores: cores, Share: 1, OwnShare: 1 / cores, Throttled: true}, shards)
+			thread.addSample(shards[0])
+		}
+		if max(thread.reduction, r.quota.reduction) == 0 {
+			t.Errorf("a quota of %v CPUs: no governor reduces video", cores)
+		}
+	}
+}
+
 func TestBudgetNamesTheScarcestResource(t *testing.T) {
 	r := newSharedResources(0, newTestGovernor(0))
 	var thread governor
