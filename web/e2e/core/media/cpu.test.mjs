@@ -55,6 +55,10 @@ test('the processor time of a call of sixteen', { timeout: 600_000 }, async (t) 
   try {
     // A browser that has just started sees the network of the tests come up, and breaks off what it loads.
     const stage = await until('the page of the others', () => crowd.person('Crowd', `${server.url}/`, { tone: 440, hue: 0, width: 320, height: 180, fps: 15 }))
+    const devtools = await stage.page.context().newCDPSession(stage.page)
+    await devtools.send('Page.enable')
+    await devtools.send('Page.setBypassCSP', { enabled: true }) // for the SDK's worker
+    await stage.page.reload()
     const room = await stage.do(async (count) => {
       const ask = async (path) => (await fetch(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' })).json()
       const { room: id } = await ask('/api/v1/meetings')
