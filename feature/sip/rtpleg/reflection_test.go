@@ -30,7 +30,7 @@ func TestSuspendedLegSendsNothing(t *testing.T) {
 	if sent := e.Stats().PacketsSent; sent != 0 {
 		t.Errorf("%d packets sent while suspended", sent)
 	}
-	// Whatever the leg has sent, RTCP included, is queued ahead of this datagram.
+	// Any RTP or RTCP packet that the leg has sent is queued ahead of this datagram.
 	const marker = "marker"
 	if _, err := p.conn.WriteToUDPAddrPort([]byte(marker), p.addr); err != nil {
 		t.Fatal(err)
