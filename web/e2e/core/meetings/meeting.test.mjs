@@ -15,6 +15,9 @@ let ben // Chromium
 let cleo // Firefox
 const everybody = () => [ann, ben, cleo]
 const others = (p) => everybody().filter((o) => o !== p)
+// Three pages at full size saturate a slow machine, which then takes half a minute for a click.
+// Only the suite browsers needs that size, for three simulcast layers and for the screenshots.
+const size = selected('browsers') ? {} : { width: 480, height: 270, fps: 6, viewport: { width: 1024, height: 480 } }
 /** In the suite browsers, takes a screenshot once the notices have expired. */
 async function shot(p, name) {
   if (!selected('browsers')) return
@@ -45,7 +48,7 @@ async function flows(list) {
 }
 
 test('a meeting is opened from the start page', { timeout: 120_000 }, async () => {
-  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200 })
+  ann = await cr.person('Ann', `${server.url}/?lang=en`, { tone: 523, hue: 200, ...size })
   await shot(ann, 'start.png')
   await ann.page.fill('input[name=name], #name, input[autocomplete=name]', 'Ann')
   await ann.page.click('[data-action=new]')
@@ -59,8 +62,8 @@ test('a meeting is opened from the start page', { timeout: 120_000 }, async () =
 })
 
 test('two Chromium and a Firefox see each other move and hear each other', { timeout: 180_000 }, async () => {
-  ben = await cr.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30 })
-  cleo = await ff.person('Cleo', link(server, room, 'Cleo'), { tone: 1175, hue: 120 })
+  ben = await cr.person('Ben', link(server, room, 'Ben'), { tone: 784, hue: 30, ...size })
+  cleo = await ff.person('Cleo', link(server, room, 'Cleo'), { tone: 1175, hue: 120, ...size })
   for (const p of everybody()) await p.seesAndHears(others(p))
   assert.deepEqual(await cleo.names(), ['Ann', 'Ben', 'Cleo'])
   await sameSecurityCode(everybody())
@@ -177,7 +180,7 @@ test('who comes late knocks, waits, is let in and reads what was written', { tim
   }
   await choose('lobby')
   await until('others have to knock', () => cleo.do(() => window.sotto.state.door.lobby))
-  const dora = await ff.person('Dora', link(server, room, 'Dora'), { tone: 330, hue: 300 })
+  const dora = await ff.person('Dora', link(server, room, 'Dora'), { tone: 330, hue: 300, ...size })
   await until('Dora waits', () => dora.do(() => document.querySelector('.waits')?.checkVisibility() ?? false))
   assert.equal((await cleo.names()).includes('Dora'), false)
   await ann.page.click('.knocks [data-action=admit]')
