@@ -26,7 +26,7 @@ func (l *issuerLog) Issue(_ context.Context, caller grant.Caller, g grant.Grant)
 }
 
 func TestTokensEndWithTheirCaller(t *testing.T) {
-	ctx, s, ada, bo := t.Context(), openSchedule(t, storetest.SQLite.Fresh(t)), signIn("ada"), signIn("bo")
+	ctx, s, ada, bo := t.Context(), openSchedule(t, storetest.SQLite.Migrated(t, Domain)), signIn("ada"), signIn("bo")
 	svc := s.svc
 	svc.cfg.Grants = &issuerLog{}
 	expect := func(what, text string, audience token.Audience, account string) {
@@ -62,7 +62,7 @@ func TestTokensEndWithTheirCaller(t *testing.T) {
 }
 
 func TestReservationHasAnOrganizerButNoIssuer(t *testing.T) {
-	s, log := openSchedule(t, storetest.SQLite.Fresh(t)), &issuerLog{}
+	s, log := openSchedule(t, storetest.SQLite.Migrated(t, Domain)), &issuerLog{}
 	s.svc.cfg.Grants = log
 	m := require.Get(Calendar{s}.Reserve(t.Context(), signIn("ada"), "", time.Now().Add(time.Hour), 30))(t)
 	if m.Organizer != "ada" || slices.ContainsFunc(log.issuers, func(c grant.Caller) bool { return c != grant.Caller{} }) {

@@ -10,9 +10,9 @@ import (
 
 func TestNewRoomsAreGuardedAndOldOnesKeepTheirRules(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s := openSchedule(t, e.Fresh(t))
+		s := openSchedule(t, e.Migrated(t, Domain))
 		s.svc.cfg.Policy = anyoneCreates{}
-		restored := openSchedule(t, e.Fresh(t)) // the same seed, and none of the rooms
+		restored := openSchedule(t, e.Migrated(t, Domain)) // the same seed, and none of the rooms
 		open := func(account string, q wire.MeetingRequest) string {
 			t.Helper()
 			return require.Get(s.svc.OpenMeeting(t.Context(), signIn(account), q))(t).Room

@@ -10,7 +10,7 @@ import (
 
 func TestUnlistedRoomKeepsItsOwner(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		svc, ada := openSchedule(t, e.Fresh(t)).svc, signIn("ada")
+		svc, ada := openSchedule(t, e.Migrated(t, Domain)).svc, signIn("ada")
 		listed := require.Get(svc.OpenMeeting(t.Context(), ada, wire.MeetingRequest{}))(t).Room
 		unlisted := require.Get(svc.OpenMeeting(t.Context(), ada, wire.MeetingRequest{Unlisted: true}))(t).Room
 		owned := OwnedRooms{Service: svc}

@@ -10,7 +10,7 @@ import (
 
 func TestFirstPersonalRoomIsMarkedUnlessInUse(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s := openSchedule(t, e.Fresh(t))
+		s := openSchedule(t, e.Migrated(t, Domain))
 		rooms, owners := s.store.rooms, ownerStore{s.svc}
 		require.Get(rooms.mergeOrigin(t.Context(), rooms.ids.Personal("ada"), roomOrigin{organization: "example.org"}))(t)
 		for account, inUse := range map[string]bool{"ada": true, "bo": false} {

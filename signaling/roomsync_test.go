@@ -44,7 +44,7 @@ func (l *siteLink) MergeRoom(ctx context.Context, e roomcopy.Entry) error {
 
 func TestSiteChangesAreMerged(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		ctx, db, ids, dir := t.Context(), storetest.Open(t, e.Fresh(t), Domain), id.NewRooms([32]byte{1}), t.TempDir()
+		ctx, db, ids, dir := t.Context(), e.Open(t, Domain), id.NewRooms([32]byte{1}), t.TempDir()
 		center, site := NewRooms(ids, db), NewRooms(ids, db)
 		link, tasks := &siteLink{roomSync: roomSync{svc: &Service{cfg: Config{Rooms: site}}, db: center.db.Monitor}}, run.NewGroup(ctx)
 		t.Cleanup(func() { _ = tasks.Stop() })
@@ -124,7 +124,7 @@ func (l loggedRooms) ListCreated(context.Context, string) ([]string, error) { re
 func TestCopyHasRoomsThatOnlyTheActivityLogKnows(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		ids := id.NewRooms([32]byte{1})
-		rooms := NewRooms(ids, storetest.Open(t, e.Fresh(t), Domain))
+		rooms := NewRooms(ids, e.Open(t, Domain))
 		unused, withLobby, lost := labmust.Get(rooms.Create(t.Context()))(t), ids.New(), ids.NewMarked()
 		labmust.Succeed(t, rooms.SetDoor(t.Context(), withLobby, Door{Door: wire.Door{Lobby: true}}))
 		cfg := Config{Rooms: rooms, Creators: loggedRooms{rooms: []string{unused, withLobby, lost, unused}}}

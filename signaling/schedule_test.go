@@ -133,7 +133,7 @@ func TestScheduleAcrossNodesAfterMigration(t *testing.T) {
 
 func TestScheduleLimits(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, ada := openSchedule(t, e.Fresh(t)), signIn("ada")
+		s, ada := openSchedule(t, e.Migrated(t, Domain)), signIn("ada")
 		for name, change := range map[string]func(*wire.ScheduleRequest){
 			"line break":    func(q *wire.ScheduleRequest) { q.Title = "a\r\nb" },
 			"bidi override": func(q *wire.ScheduleRequest) { q.Title = "a\u202eb" },
@@ -170,7 +170,7 @@ func TestScheduleLimits(t *testing.T) {
 
 func TestSeriesRunsIntoItsSecondYear(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, ada := openSchedule(t, e.Fresh(t)), signIn("ada")
+		s, ada := openSchedule(t, e.Migrated(t, Domain)), signIn("ada")
 		for _, until := range []string{time.Now().AddDate(0, 6, 0).Format(time.DateOnly), ""} {
 			q := requestInDays(-51*7 + 2)
 			q.Repeat, q.RepeatUntil = wire.RepeatWeekly, until

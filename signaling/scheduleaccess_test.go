@@ -11,7 +11,7 @@ import (
 
 func TestScheduleAnswersStrangersAsForUnknownRooms(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s := openSchedule(t, e.Fresh(t))
+		s := openSchedule(t, e.Migrated(t, Domain))
 		organizer, invitee, stranger := signIn("ada"), signIn("bo"), signIn("cy")
 		settings := wire.ScheduleSettings{Meeting: requestInDays(2), Invitees: []string{"bo"}}
 		open := require.Get(s.Create(t.Context(), organizer, settings.Meeting))(t).Room

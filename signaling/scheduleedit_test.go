@@ -105,7 +105,7 @@ func TestInviteesFollowEdits(t *testing.T) {
 }
 
 func TestARefusedTimeHasItsCause(t *testing.T) {
-	s, ada := openSchedule(t, storetest.SQLite.Fresh(t)), signIn("ada")
+	s, ada := openSchedule(t, storetest.SQLite.Migrated(t, Domain)), signIn("ada")
 	room := require.Get(s.Create(t.Context(), ada, requestInDays(2)))(t).Room
 	empty := requestInDays(5)
 	empty.Repeat, empty.RepeatUntil = wire.RepeatDaily, requestInDays(3).Start[:10]
@@ -119,7 +119,7 @@ func TestARefusedTimeHasItsCause(t *testing.T) {
 
 func TestOnlyTheOwnOrganizationsTitlesAreRead(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, ada, bo := openSchedule(t, e.Fresh(t)), signIn("ada"), signIn("bo")
+		s, ada, bo := openSchedule(t, e.Migrated(t, Domain)), signIn("ada"), signIn("bo")
 		s.store.rooms.SetAccountRules("example.org", 0)
 		ada.Account.Domain, bo.Account.Domain = "example.org", "other.example"
 		own, other := require.Get(s.Create(t.Context(), ada, requestInDays(2)))(t), require.Get(s.Create(t.Context(), bo, requestInDays(2)))(t)

@@ -23,7 +23,7 @@ func TestTheListAndTheCalendarFileAgreeOnShortMonths(t *testing.T) {
 		"2000-01-29": "01-29 02-29 03-29 04-29", "2000-01-30": "01-30 02-29 03-30 04-30", "2000-01-31": "01-31 02-29 03-31 04-30",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s, ada := openSchedule(t, storetest.SQLite.Fresh(t)), signIn("ada")
+			s, ada := openSchedule(t, storetest.SQLite.Migrated(t, Domain)), signIn("ada")
 			room := require.Get(s.Create(t.Context(), ada, requestMonthly(start)))(t).Room
 			file := require.Get(ical.Parse(require.Get(s.Calendar(t.Context(), room, "https://meet.example"))(t)))(t)
 			var days []string
@@ -45,7 +45,7 @@ var expireCode = Domain.Query(`UPDATE room_code SET expires = ?`)
 
 func TestAStoredSeriesGainsItsLastShortMonth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, ada := openSchedule(t, storetest.SQLite.Fresh(t)), signIn("ada")
+		s, ada := openSchedule(t, storetest.SQLite.Migrated(t, Domain)), signIn("ada")
 		created := require.Get(s.Create(t.Context(), ada, requestMonthly("2000-01-31")))(t)
 		endOfMarch := time.Date(2000, 3, 31, 8, 30, 0, 0, time.UTC) // as release 1.2.0 stores it
 		require.Succeed(t, s.store.rooms.db.Update(t.Context(), func(tx *store.Tx) error {

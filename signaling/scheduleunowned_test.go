@@ -9,7 +9,7 @@ import (
 )
 
 func TestOnlyItsCreatorCancelsAMeetingWithoutAnAccount(t *testing.T) {
-	s, ctx := openSchedule(t, storetest.SQLite.Fresh(t)), t.Context()
+	s, ctx := openSchedule(t, storetest.SQLite.Migrated(t, Domain)), t.Context()
 	open := func(caller Caller, private bool) wire.Meeting {
 		return require.Get(s.svc.OpenMeeting(ctx, caller, wire.MeetingRequest{Lobby: true, PrivateHostToken: private}))(t)
 	}

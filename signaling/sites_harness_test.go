@@ -140,7 +140,7 @@ func withSites(t *testing.T, ofApplication bool, test func(*testing.T, *sites)) 
 func withLimitedSites(t *testing.T, ofApplication bool, participants int, test func(*testing.T, *sites)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &sites{t: t, tokens: &revocableTokens{Tokens: &Tokens{Signer: token.NewSigner(token.Seed{})}}}
-		db, ids := storetest.Open(t, storetest.SQLite.Fresh(t), Domain), id.NewRooms([32]byte{1})
+		db, ids := storetest.SQLite.Open(t, Domain), id.NewRooms([32]byte{1})
 		room := ids.New()
 		start := func(name string) *region {
 			r := &region{nodePair: &nodePair{world: &world{t: t, tokens: s.tokens.Tokens, rooms: NewRooms(ids, db), room: room}}}

@@ -16,7 +16,7 @@ func (anyoneCreates) Open(context.Context, Caller, bool) error { return nil }
 
 func TestOwnersRecoverRoomsAfterANewSeed(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		s, ada := openSchedule(t, e.Fresh(t)), signIn("ada")
+		s, ada := openSchedule(t, e.Migrated(t, Domain)), signIn("ada")
 		s.svc.cfg.Policy = anyoneCreates{}
 		owned := OwnedRooms{Service: s.svc}
 		schedule := func() string { return require.Get(s.Create(t.Context(), ada, requestInDays(2)))(t).Room }

@@ -48,7 +48,7 @@ func TestEndDuringAnOutageSurvivesARestart(t *testing.T) {
 			lock := list.FindRestriction(removal.Lock)
 			list.Restrict(removal.Lock, removal.Restriction{Epoch: lock.Epoch + 1, AtMs: lock.AtMs + 1})
 		})
-		db := storetest.Open(t, storetest.SQLite.Fresh(t), Domain)
+		db := storetest.SQLite.Open(t, Domain)
 		for wantLocked, stored := range map[bool]Door{false: before, true: lockedAgain} {
 			path := t.TempDir()
 			labmust.Succeed(t, os.CopyFS(path, os.DirFS(killed)), os.WriteFile(path+"/"+unstoredPrefix+"damaged", nil, 0o600))

@@ -78,7 +78,7 @@ func read(t *testing.T, l *activity.Log, q activity.Query) []string {
 // Row AU2: what was done is found by kind, by who did it, by where, and by when, page by page, also after a restart.
 func TestWhatWasDone(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		c, s := newClock(), storetest.Open(t, e.Fresh(t), activity.Domain)
+		c, s := newClock(), e.Open(t, activity.Domain)
 		l := open(t, s, c, nil)
 		noted := []activity.Entry{
 			{Kind: activity.Meeting, Event: "participant.joined", Actor: "u_1", Room: "r1", Object: "p_1"},
@@ -148,7 +148,7 @@ func TestWhatWasDone(t *testing.T) {
 // Row AU2: entries are kept for as long as is said, and no longer.
 func TestRetention(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		c, s := newClock(), storetest.Open(t, e.Fresh(t), activity.Domain)
+		c, s := newClock(), e.Open(t, activity.Domain)
 		l := open(t, s, c, func(c *activity.Config) { c.Keep = 365 * 24 * time.Hour })
 		for i := range 2500 { // more than go at once
 			l.Add(activity.Entry{Kind: activity.Meeting, Event: "old", Object: fmt.Sprint(i)})
@@ -168,7 +168,7 @@ func TestRetention(t *testing.T) {
 
 // Row AU2: a flood of refusals, from however many addresses, is a few rows a minute, and says how many they were.
 func TestFlood(t *testing.T) {
-	c, s := newClock(), storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain)
+	c, s := newClock(), storetest.SQLite.Open(t, activity.Domain)
 	l := open(t, s, c, nil)
 	knock := func(from string) {
 		l.Often(activity.Entry{Kind: activity.Security, Event: "token.refused", Outcome: activity.Refused, Source: from}, time.Minute)
@@ -207,7 +207,7 @@ func TestFlood(t *testing.T) {
 
 // Row AU2: who records something waits for nothing, whatever the database does. What finds no room is counted, and that is recorded.
 func TestNobodyWaits(t *testing.T) {
-	c, s := newClock(), storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain)
+	c, s := newClock(), storetest.SQLite.Open(t, activity.Domain)
 	held, free := make(chan struct{}), make(chan struct{})
 	go func() { // the one writer of the database is busy
 		_ = s.Update(t.Context(), func(*store.Tx) error { close(held); <-free; return nil })
@@ -230,7 +230,7 @@ func TestNobodyWaits(t *testing.T) {
 
 // Row AU2: whatever the log calls an error is recorded, once a minute; everything else has a line in the log.
 func TestFailures(t *testing.T) {
-	c, s := newClock(), storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain)
+	c, s := newClock(), storetest.SQLite.Open(t, activity.Domain)
 	var text bytes.Buffer
 	failures := activity.NewFailures(slog.NewTextHandler(&text, nil))
 	log := slog.New(failures)
@@ -252,7 +252,7 @@ func TestFailures(t *testing.T) {
 }
 
 func TestFloodHidesNoActor(t *testing.T) {
-	c, s := newClock(), storetest.Open(t, storetest.SQLite.Fresh(t), activity.Domain)
+	c, s := newClock(), storetest.SQLite.Open(t, activity.Domain)
 	l := open(t, s, c, nil)
 	for i := range 100 {
 		l.Often(activity.Entry{Kind: activity.Admin, Event: "list-members", Actor: "u_ann", Object: fmt.Sprint(i)}, time.Hour)

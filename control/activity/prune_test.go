@@ -13,7 +13,7 @@ import (
 
 func TestStartWithClockAhead(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		c, s := newClock(), storetest.Open(t, e.Fresh(t), activity.Domain)
+		c, s := newClock(), e.Open(t, activity.Domain)
 		keepYear := func(c *activity.Config) { c.Keep = 365 * 24 * time.Hour }
 		l := open(t, s, c, keepYear)
 		l.Add(activity.Entry{Kind: activity.Meeting, Event: "before"})

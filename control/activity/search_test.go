@@ -10,7 +10,7 @@ import (
 
 func TestSearchHidesPageViewsAndRoomIDs(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		log := activity.New(activity.Config{Store: storetest.Open(t, e.Fresh(t), activity.Domain)})
+		log := activity.New(activity.Config{Store: e.Open(t, activity.Domain)})
 		defer log.Close()
 		const room = "abcde-fghij-klmno-pqrst-uvwxyz"
 		for _, event := range []string{"list-nodes", "get-health", "get-streaming-token", "export-usage"} {

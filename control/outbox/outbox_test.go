@@ -83,7 +83,7 @@ func send(t *testing.T, o *Outbox, kinds ...string) {
 }
 
 func simulate(t *testing.T, test func(t *testing.T, db *store.Store, r *receiver)) {
-	synctest.Test(t, func(t *testing.T) { test(t, storetest.Open(t, storetest.SQLite.Fresh(t), Domain), new(receiver)) })
+	synctest.Test(t, func(t *testing.T) { test(t, storetest.SQLite.Open(t, Domain), new(receiver)) })
 }
 
 func TestRestartLosesNothingAndHonorsRetryAfter(t *testing.T) {
@@ -170,7 +170,7 @@ func TestStandardEndpoint(t *testing.T) {
 
 func TestProcessesShareAQueue(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		db, arrived := storetest.Open(t, e.Fresh(t), Domain), make(chan string, 100)
+		db, arrived := e.Open(t, Domain), make(chan string, 100)
 		var nodes []*Outbox
 		for range 2 {
 			r := &receiver{answer: func(kind string) (int, string) {

@@ -38,7 +38,7 @@ type fixture struct {
 func each(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		f := &fixture{T: t, now: time.Now()}
-		db, now := storetest.Open(t, e.Fresh(t), spaces.Domain, Domain), func() time.Time { return f.now }
+		db, now := e.Open(t, spaces.Domain, Domain), func() time.Time { return f.now }
 		f.spaces = spaces.New(spaces.Config{
 			Database: db, Now: now, CheckMember: func(*store.Tx, wire.Space, string, string) error { return nil },
 			Observers: []func(*store.Tx, spaces.Change) error{ProtectCards(now)},

@@ -38,7 +38,7 @@ type fixture struct {
 
 func runOnEachEngine(t *testing.T, test func(fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		f := fixture{T: t, db: storetest.Open(t, e.Fresh(t), spaces.Domain, contentlink.Domain, retention.Domain, Domain)}
+		f := fixture{T: t, db: e.Open(t, spaces.Domain, contentlink.Domain, retention.Domain, Domain)}
 		f.check(nil, f.db.Check(t.Context()))
 		f.journal = NewJournal(f.db, slog.New(slog.DiscardHandler))
 		f.service = spaces.New(spaces.Config{Database: f.db, Observers: []func(*store.Tx, spaces.Change) error{new(retention.Preserver).Observe, f.journal.Observe}})

@@ -38,7 +38,7 @@ type fixture struct {
 
 func each(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		db := storetest.Open(t, e.Fresh(t), domains...)
+		db := e.Open(t, domains...)
 		checker := contacts.Checker{IsForeign: func(domain string) bool { return domain == "foreign.example" }}
 		service := spaces.New(spaces.Config{Database: db, CheckMember: checker.CheckMember, CheckWrite: checker.CheckWrite})
 		test(&fixture{T: t, Service: service, db: db, groups: &contacts.Groups{Database: db}})

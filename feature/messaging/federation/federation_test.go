@@ -70,7 +70,7 @@ func (f *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func each(t *testing.T, test func(*fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		f, db, log := &fixture{T: t}, storetest.Open(t, e.Fresh(t), spaces.Domain, Domain), slog.New(slog.DiscardHandler)
+		f, db, log := &fixture{T: t}, e.Open(t, spaces.Domain, Domain), slog.New(slog.DiscardHandler)
 		f.service = New(Config{
 			Domain: own, Peers: map[string]string{partner: "https://" + partner, third: "https://" + third}, Key: keyOf(own),
 			Transport: f, Database: db, Clients: f, Policy: f, Log: log,

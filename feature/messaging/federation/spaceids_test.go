@@ -14,7 +14,7 @@ var hostedAtPeer = membership{"u_alice@example.org", "00000000-0000-4000-8000-00
 
 // openWithRoute returns a SQLite database in which example.net hosts one space of a local account.
 func openWithRoute(t *testing.T) *store.Store {
-	db := storetest.Open(t, storetest.SQLite.Fresh(t), spaces.Domain, Domain)
+	db := storetest.SQLite.Open(t, spaces.Domain, Domain)
 	if err := (routes{db}).add(t.Context(), "example.net", []membership{hostedAtPeer}); err != nil {
 		t.Fatal(err)
 	}

@@ -68,7 +68,7 @@ type fixture struct {
 func each(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		f := &fixture{T: t, now: time.Now(), store: &faultyStore{Directory: blobs.Directory(t.TempDir())}}
-		f.db = storetest.Open(t, e.Fresh(t), spaces.Domain, settings.Domain, files.Domain)
+		f.db = e.Open(t, spaces.Domain, settings.Domain, files.Domain)
 		f.Service = files.New(files.Config{
 			Database: f.db, Store: f.store, AccountQuota: 16 << 20, TotalQuota: 24 << 20, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return f.now },
 			IsAwaited: func(_ *store.Tx, _ string, sequence int64) (bool, error) { return sequence == f.awaited, nil },

@@ -117,7 +117,7 @@ func each(t *testing.T, test func(f *fixture)) {
 		f.mock.Config.ConnState = func(net.Conn, http.ConnState) { f.connections.Add(1) }
 		f.mock.StartTLS()
 		t.Cleanup(f.mock.Close)
-		db := storetest.Open(t, e.Fresh(t), spaces.Domain, status.Domain, Domain, calls.Domain)
+		db := e.Open(t, spaces.Domain, status.Domain, Domain, calls.Domain)
 		guard := egress.Guard{Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, Roots: f.mock.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 		var err error
 		f.Service, err = New(Config{

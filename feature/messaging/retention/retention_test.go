@@ -49,7 +49,7 @@ type fixture struct {
 
 func each(t *testing.T, test func(f *fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		db := storetest.Open(t, e.Fresh(t), domains...)
+		db := e.Open(t, domains...)
 		f := &fixture{T: t, db: db, holds: retention.Holds{Database: db}, removed: map[string][]int64{}}
 		preserver := &retention.Preserver{Removers: []retention.Remover{func(_ *store.Tx, space string, sequences ...int64) error {
 			f.removed[space] = slices.Compact(slices.Sorted(slices.Values(append(f.removed[space], sequences...))))

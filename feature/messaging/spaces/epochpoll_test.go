@@ -25,7 +25,7 @@ func (c *viewCounter) Poll(ctx context.Context, f func(*store.Tx) error) error {
 
 func TestSpacesShareTheirPoll(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		ctx, db := t.Context(), &viewCounter{Store: storetest.Open(t, e.Fresh(t), spaces.Domain)}
+		ctx, db := t.Context(), &viewCounter{Store: e.Open(t, spaces.Domain)}
 		service, poll := spaces.New(spaces.Config{Database: db.Store}), spaces.NewEpochPoll(db)
 		space := must.Get(service.Spaces.Create(ctx, alice, wire.NewSpace{ID: group, Kind: wire.Group}))(t)
 		began := time.Now()

@@ -45,7 +45,7 @@ func TestFollowingThreads(t *testing.T) {
 
 func TestUpgradeFollowsOwnThreads(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		db := storetest.Open(t, e.Fresh(t), spaces.Domain)
+		db := e.Open(t, spaces.Domain)
 		f := fixture{t, spaces.New(spaces.Config{Database: db})}
 		must.Get(f.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: group, Kind: wire.Group, Members: participants(bob)}))(t)
 		f.post(alice, f.post(bob, 0).Sequence)

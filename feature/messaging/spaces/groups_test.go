@@ -28,7 +28,7 @@ type groupFixture struct {
 
 func eachWithGroup(t *testing.T, test func(f *groupFixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		f := &groupFixture{database: storetest.Open(t, e.Fresh(t), spaces.Domain)}
+		f := &groupFixture{database: e.Open(t, spaces.Domain)}
 		f.fixture = fixture{t, spaces.New(spaces.Config{Database: f.database, CheckMember: func(_ *store.Tx, _ wire.Space, _, account string) error {
 			if account == f.refused {
 				return wire.Errorf(wire.CodeForbidden, "separated")

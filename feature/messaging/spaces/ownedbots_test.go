@@ -25,7 +25,7 @@ func (ownersByName) FindOwner(bot string) (string, error) {
 func TestBotsLeaveWithTheirOwner(t *testing.T) {
 	const bobsBot = "b_bobbot@example.org"
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		database, ctx := storetest.Open(t, e.Fresh(t), spaces.Domain), t.Context()
+		database, ctx := e.Open(t, spaces.Domain), t.Context()
 		f := &groupFixture{fixture: fixture{t, spaces.New(spaces.Config{Database: database, BotOwners: ownersByName{}})}}
 		others := participants("b_alicebot@example.org", "b_outsiderbot@example.org")
 		must.Get(f.Spaces.Create(ctx, alice, wire.NewSpace{ID: group, Kind: wire.Group, Members: others}))(t)

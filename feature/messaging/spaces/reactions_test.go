@@ -35,7 +35,7 @@ func (c *crowd) Publish(recipients []string, event wire.Event) {
 
 func eachCrowd(t *testing.T, size int, test func(c *crowd)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		c := &crowd{db: storetest.Open(t, e.Fresh(t), spaces.Domain)}
+		c := &crowd{db: e.Open(t, spaces.Domain)}
 		c.fixture = fixture{t, spaces.New(spaces.Config{Database: c.db, Publishers: []spaces.Publisher{c}})}
 		for i := range size {
 			c.accounts = append(c.accounts, fmt.Sprintf("u_%04d@example.org", i))

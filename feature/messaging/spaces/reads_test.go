@@ -69,7 +69,7 @@ func TestReadStatePerThread(t *testing.T) {
 
 func TestUpgradeLeavesOldThreadsRead(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		db := storetest.Open(t, e.Fresh(t), spaces.Domain)
+		db := e.Open(t, spaces.Domain)
 		f := fixture{t, spaces.New(spaces.Config{Database: db})}
 		must.Get(f.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: group, Kind: wire.Group, Members: participants(bob)}))(t)
 		f.post(alice, 0)
@@ -120,7 +120,7 @@ func TestGroupMentions(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		ctx, present, people := t.Context(), []string{alice, carol, bot}, []string{bob, carol}
 		f := fixture{t, spaces.New(spaces.Config{
-			Database: storetest.Open(t, e.Fresh(t), spaces.Domain), IsPresent: func(a string) bool { return slices.Contains(present, a) },
+			Database: e.Open(t, spaces.Domain), IsPresent: func(a string) bool { return slices.Contains(present, a) },
 		})}
 		for i := range wire.MaxMentions {
 			people = append(people, fmt.Sprintf("u_member%03d@example.org", i))

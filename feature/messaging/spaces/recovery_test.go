@@ -15,7 +15,7 @@ func TestSecondRestoreOfOneBackupReusesNoVersion(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		var seen wire.Space
 		for range 2 {
-			db := storetest.Open(t, e.Fresh(t), spaces.Domain)
+			db := e.Open(t, spaces.Domain)
 			f := fixture{t, spaces.New(spaces.Config{Database: db})}
 			must.Get(f.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: group, Kind: wire.Group}))(t)
 			must.Succeed(t, db.Update(t.Context(), spaces.SkipLostChanges))

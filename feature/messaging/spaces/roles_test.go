@@ -64,7 +64,7 @@ func TestLastGuestsKeepAModerator(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		const first, second = "u_a@partner.example", "u_b@partner.example"
 		f := fixture{t, spaces.New(spaces.Config{
-			Database: storetest.Open(t, e.Fresh(t), spaces.Domain), CheckMember: func(*store.Tx, wire.Space, string, string) error { return nil },
+			Database: e.Open(t, spaces.Domain), CheckMember: func(*store.Tx, wire.Space, string, string) error { return nil },
 		})}
 		must.Get(f.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: unmoderated, Kind: wire.Group, Members: participants(first, second)}))(f)
 		f.expect(f.Members.Change(t.Context(), alice, unmoderated, wire.MemberChange{Remove: []string{alice}}), "")

@@ -31,7 +31,7 @@ type fixture struct {
 // each runs a test on both engines, with a moderated group of Alice and Bob.
 func each(t *testing.T, test func(f fixture)) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
-		f := fixture{t, spaces.New(spaces.Config{Database: storetest.Open(t, e.Fresh(t), spaces.Domain)})}
+		f := fixture{t, spaces.New(spaces.Config{Database: e.Open(t, spaces.Domain)})}
 		_, err := f.Spaces.Create(t.Context(), alice, wire.NewSpace{ID: group, Kind: wire.Group, Moderated: true, Members: participants(bob)})
 		f.expect(err, "")
 		test(f)

@@ -67,7 +67,7 @@ type testNode struct {
 }
 
 func newTestCluster(t *testing.T, e storetest.Engine, b *bucket.Bucket) (c *testCluster, first, second *testNode) {
-	c = &testCluster{T: t, db: storetest.Open(t, e.Fresh(t), catalog.Domain), bucket: b, signer: token.NewSigner(token.NewSeed()), nodes: map[string]*testNode{}}
+	c = &testCluster{T: t, db: e.Open(t, catalog.Domain), bucket: b, signer: token.NewSigner(token.NewSeed()), nodes: map[string]*testNode{}}
 	return c, c.addNode("a"), c.addNode("b")
 }
 
