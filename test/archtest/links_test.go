@@ -58,7 +58,7 @@ func TestDocumentationLinks(t *testing.T) {
 func checkDocumentationLinks(t *testing.T, tree fs.FS) []Finding {
 	t.Helper()
 	var findings []Finding
-	linked := map[string]bool{}
+	linked, anchors := map[string]bool{}, map[string][]string{}
 	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -75,7 +75,7 @@ func checkDocumentationLinks(t *testing.T, tree fs.FS) []Finding {
 		for i, line := range strings.Split(text, "\n") {
 			for _, target := range findTargets(name, line) {
 				linked[target] = linked[target] || path.Ext(name) == ".md"
-				if err := resolveTarget(tree, target); err != nil {
+				if err := resolveTarget(tree, anchors, target); err != nil {
 					findings = append(findings, Finding{name, i + 1, err.Error()})
 				}
 			}
@@ -130,8 +130,8 @@ func findTargets(name, line string) (targets []string) {
 }
 
 // resolveTarget checks that a file exists and has the heading that the fragment names, if any.
-// Headings become anchors by GitHub's rules.
-func resolveTarget(tree fs.FS, target string) error {
+// Headings become anchors by GitHub's rules; anchors caches them for each file.
+func resolveTarget(tree fs.FS, anchors map[string][]string, target string) error {
 	name, anchor, _ := strings.Cut(target, "#")
 	if _, err := fs.Stat(tree, name); err != nil {
 		return fmt.Errorf("%s does not exist", name)
@@ -139,14 +139,17 @@ func resolveTarget(tree fs.FS, target string) error {
 	if anchor == "" {
 		return nil
 	}
-	text, err := readText(tree, name)
-	if err != nil {
-		return err
-	}
-	for _, m := range markdownHeading.FindAllStringSubmatch(text, -1) {
-		if strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-") == anchor {
-			return nil
+	if anchors[name] == nil {
+		text, err := readText(tree, name)
+		if err != nil {
+			return err
 		}
+		for _, m := range markdownHeading.FindAllStringSubmatch(text, -1) {
+			anchors[name] = append(anchors[name], strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+		}
+	}
+	if slices.Contains(anchors[name], anchor) {
+		return nil
 	}
 	return fmt.Errorf("%s has no heading #%s", name, anchor)
 }
