@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 var admissionSeeds = flag.Uint64("admission-seeds", 16, "histories of TestAdmissionModel")
@@ -64,11 +65,9 @@ type admissionModel struct {
 // and the MLS group must never have a member whom the model excludes. The rooms are an application's or
 // ordinary, and large or full. Somebody has a copy of every rejoin token.
 func TestAdmissionModel(t *testing.T) {
-	seeds, outcomes := *admissionSeeds, map[string]int{}
-	if testing.Short() {
-		seeds = 4
-	}
-	for seed := range seeds {
+	suite.SkipIfShort(t)
+	outcomes := map[string]int{}
+	for seed := range *admissionSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withLimitedSites(t, seed%2 == 0, []int{100, 4}[seed/2%2], func(t *testing.T, s *sites) {
 				m := &admissionModel{sites: s, rand: rand.New(rand.NewPCG(seed, 0)), sessions: map[string]*modelAdmission{}, outcomes: outcomes}

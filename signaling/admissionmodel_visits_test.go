@@ -22,7 +22,11 @@ type visitModel struct {
 }
 
 func TestAdmissionModelOfVisits(t *testing.T) {
-	for seed := range uint64(4) {
+	seeds := uint64(4)
+	if testing.Short() {
+		seeds = 1
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withVisit(t, wire.EncryptionOff, func(t *testing.T, v *visit) {
 				m, random := &visitModel{visit: v, present: []*visitor{v.doctor}}, rand.New(rand.NewPCG(seed, 3))

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content/gateway"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // A service cannot be added without a health check.
@@ -34,6 +35,7 @@ func TestEveryServiceHasHealthCheck(t *testing.T) {
 
 // The commands that the console quotes exist, also those in remedies.
 func TestConsoleNamesRealCommands(t *testing.T) {
+	suite.SkipIfShort(t)
 	quoted, commands := regexp.MustCompile("[“`]sotto((?: [a-z][a-z-]+\\b)+)"), map[string]bool{}
 	for _, file := range must.Get(filepath.Glob("../../web/src/ui/text/en/console/*/*.json"))(t) {
 		for _, match := range quoted.FindAllSubmatch(must.Get(os.ReadFile(file))(t), -1) {

@@ -23,6 +23,7 @@ import (
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/seal"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // archivedKMS is a stopped KMS with three archives. Each has a key release and an eDiscovery search.
@@ -130,6 +131,7 @@ func TestAuditListPrintsArchivedRecordsOrNamesThem(t *testing.T) {
 }
 
 func TestManualBackupChecksItsArchives(t *testing.T) {
+	suite.SkipIfShort(t)
 	k, dir, key := newArchivedKMS(t), t.TempDir(), must.Get(age.GenerateX25519Identity())(t)
 	must.Succeed(t, os.WriteFile(dir+"/key", []byte(key.String()), 0o600))
 	backUp := func(name string, parts ...string) (restore string) {

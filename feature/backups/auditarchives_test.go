@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 const auditArchive = "example.org_000000000100_0123456789abcdef.jsonl.gz"
@@ -47,6 +48,7 @@ func writeAuditArchive(t *testing.T, file string) {
 }
 
 func TestAuditArchivesAreCopiedOnceAndRestored(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m := h.machines[0]
@@ -96,6 +98,7 @@ func TestAuditArchivesAreCopiedOnceAndRestored(t *testing.T) {
 }
 
 func TestDamagedCopyOfAnAuditArchiveIsReplacedFromAnIntactOriginal(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m := h.machines[0]
@@ -158,6 +161,7 @@ func TestNodeWithoutTheLeaseCopiesItsAuditArchives(t *testing.T) {
 }
 
 func TestRestoreReplacesADamagedAuditArchive(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m := h.machines[0]

@@ -19,6 +19,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // openRunning opens a target's database as its process does, and counts the repairs of rewinds.
@@ -57,6 +58,7 @@ func (h *history) expectVersion(c RestoreConfig, want int) string {
 }
 
 func TestImageBeginsALine(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h, image, repairs := newHistory(t, 0), t.TempDir(), 0
 		m := h.machines[0]
@@ -82,6 +84,7 @@ func TestImageBeginsALine(t *testing.T) {
 }
 
 func TestImageIsNoticedWhenItsDiskReturns(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h, image, repairs := newHistory(t, 0), t.TempDir(), 0
 		m := h.machines[0]
@@ -118,6 +121,7 @@ func TestImageIsNoticedWhenItsDiskReturns(t *testing.T) {
 
 // Each bubble begins at the same time, so the second one has a clock that is behind.
 func TestImageWithASlowClock(t *testing.T) {
+	suite.SkipIfShort(t)
 	var h *history
 	var imaged state
 	var lost, repairs int
@@ -149,6 +153,7 @@ func TestImageWithASlowClock(t *testing.T) {
 }
 
 func TestRestoreNamesTheSetBeforeARewind(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h, repairs := newHistory(t, 0), 0
 		m := h.machines[0]

@@ -67,6 +67,7 @@ func TestRandomHistories(t *testing.T) {
 
 // A restore does not pass over a line without a word when that has lost its only part of the appliance.
 func TestVanishedLineIsNamed(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		moved := h.checkRestore(h.machines[0])
@@ -81,6 +82,7 @@ func TestVanishedLineIsNamed(t *testing.T) {
 
 // The services go on while the appliance's part fails, but a restore takes the recordings that its database has.
 func TestRecordingsMatchTheDatabase(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m := h.machines[0]

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // addCatalog gives the machine a catalog that has a recording for each blob in its database.
@@ -53,6 +54,7 @@ func (h *history) listArchives(n int) []string {
 }
 
 func TestRecordingThatLeavesTheDiskStaysInTheBackups(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m := h.machines[0].addCatalog()
@@ -75,6 +77,7 @@ func TestRecordingThatLeavesTheDiskStaysInTheBackups(t *testing.T) {
 }
 
 func TestFilesOnlyCompletesARestoreAfterTheStart(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		original, m := h.machines[0], h.newMachine().addCatalog()
@@ -99,6 +102,7 @@ func TestFilesOnlyCompletesARestoreAfterTheStart(t *testing.T) {
 }
 
 func TestNoRecordingExpiresWithoutTheCatalog(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m := h.machines[0]

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/backup"
 	"github.com/sotto-edge/sotto/control/backup/regular"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func TestLostSetsAreMarked(t *testing.T) {
@@ -37,6 +38,7 @@ func TestLostSetsAreMarked(t *testing.T) {
 }
 
 func TestSwappedDiskLosesNoSets(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m := h.machines[0]

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func TestRotatingCheckReadsEverythingOnceInItsPeriod(t *testing.T) {
@@ -31,6 +32,7 @@ func TestRotatingCheckReadsEverythingOnceInItsPeriod(t *testing.T) {
 
 // A blob of an earlier release gets a digest. A damaged original then never replaces its copy, and the loss of both fails one set.
 func TestBlobWithoutIntactOriginal(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h := newHistory(t, 0)
 		m, name, size := h.machines[0], formatBlobName(1), len(generateContent(1))

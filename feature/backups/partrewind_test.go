@@ -15,10 +15,12 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // The appliance's database and the status of its backups stay current, as they do in PostgreSQL.
 func TestDataDirectoryReturnsBesideItsDatabase(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h, image, repairs := newHistory(t, 0), t.TempDir(), 0
 		m := h.machines[0]
@@ -64,6 +66,7 @@ func TestDataDirectoryReturnsBesideItsDatabase(t *testing.T) {
 }
 
 func TestRewindWithoutLostRecordingsIsNoLoss(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		h, image := newHistory(t, 0), t.TempDir()
 		m := h.machines[0]

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/oauth"
 	"github.com/sotto-edge/sotto/internal/auth/grant"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 const allCredentials = "bot-key invitation oauth-client-secret oauth-grant reset-code scim-token"
@@ -73,6 +74,7 @@ func (r *rig) listGrants(by device, query string) (all []grant.Grant) {
 
 // I10
 func TestCredentialsEndWithTheirIssuer(t *testing.T) {
+	suite.SkipIfShort(t)
 	eachWithOAuth(t, func(r *rig, alice device) {
 		_, successor := r.join(alice, "successor", "admin")
 		for _, test := range []struct{ steps, valid string }{

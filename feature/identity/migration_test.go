@@ -13,10 +13,12 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // The migrations recover leavers and issuers from the audit log, and tell who has never signed in.
 func TestMigrationFindsLeaversAndIssuers(t *testing.T) {
+	suite.SkipIfShort(t)
 	const versionWithoutStatus = 10
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		database := newDatabase(t, e)

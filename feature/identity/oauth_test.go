@@ -15,6 +15,7 @@ import (
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/oauth"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // I2: a tampered, replayed, expired or wrong-client code is refused and audited.
@@ -58,6 +59,7 @@ func TestAuthorizationCode(t *testing.T) {
 
 // Whatever its scopes and its user's roles, a client can call only the listed operations (I2).
 func TestScopesDenyByDefault(t *testing.T) {
+	suite.SkipIfShort(t)
 	eachWithOAuth(t, func(r *rig, alice device) {
 		app := r.registerApp(alice, wire.GrantAuthorizationCode, "profile", "directory", "meetings", "messages:read", "messages:write", "webhooks")
 		tokens := app.redeem(app.authorize(alice, ""))

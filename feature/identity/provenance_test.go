@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // expectCause checks what a KMS that has confirmed some codes would await, and returns the token's code.
@@ -89,6 +90,7 @@ func (p *scriptedIDP) signInWithKey(key idpKey) string {
 }
 
 func TestRoutineProviderEditsKeepTheConfirmation(t *testing.T) {
+	suite.SkipIfShort(t)
 	each(t, func(r *rig) {
 		alice := r.first()
 		p := startSAML(r, alice)
@@ -100,6 +102,7 @@ func TestRoutineProviderEditsKeepTheConfirmation(t *testing.T) {
 }
 
 func TestProviderCodeDoesNotConfirmARemovedCertificate(t *testing.T) {
+	suite.SkipIfShort(t)
 	each(t, func(r *rig) {
 		alice := r.first()
 		p := startSAML(r, alice)
@@ -118,6 +121,7 @@ func TestProviderCodeDoesNotConfirmARemovedCertificate(t *testing.T) {
 }
 
 func TestSettingsOfAReleasedClientKeepTheNameID(t *testing.T) {
+	suite.SkipIfShort(t)
 	each(t, func(r *rig) {
 		alice := r.first()
 		p := startSAML(r, alice)

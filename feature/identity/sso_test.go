@@ -14,6 +14,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func startWithAdmin(t *testing.T) (*rig, device) {
@@ -77,6 +78,7 @@ func TestSSOSignIn(t *testing.T) {
 }
 
 func TestOIDCRefusals(t *testing.T) {
+	suite.SkipIfShort(t)
 	r, admin := startWithAdmin(t)
 	p, key := startOIDC(r, admin), signWith(trustedIDPKey())
 	withClaims := func(c idClaims) func(ssoVisit) string { return func(v ssoVisit) string { return v.issueCode(key, c) } }
@@ -137,6 +139,7 @@ func TestOIDCRefusals(t *testing.T) {
 
 // Row I1.
 func TestSAMLAssertions(t *testing.T) {
+	suite.SkipIfShort(t)
 	r, admin := startWithAdmin(t)
 	p := startSAML(r, admin)
 	first := p.visit()

@@ -9,9 +9,11 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/samlpost"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func TestSAMLWithoutNameID(t *testing.T) {
+	suite.SkipIfShort(t)
 	r, admin := startWithAdmin(t)
 	p := startSAML(r, admin)
 	writeAssertion := func(v ssoVisit) string {

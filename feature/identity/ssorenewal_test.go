@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // ssoSession is a session of single sign-on with the browser that holds it.
@@ -53,6 +54,7 @@ func (s *ssoSession) renew(replaced idClaims) error {
 }
 
 func TestSSOSessionReturnsToItsProviderDaily(t *testing.T) {
+	suite.SkipIfShort(t)
 	for name, startProvider := range map[string]func(*rig, device) *scriptedIDP{"OIDC": startOIDC, "SAML": startSAML} {
 		t.Run(name, func(t *testing.T) {
 			each(t, func(r *rig) {

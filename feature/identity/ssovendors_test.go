@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/presets"
 	"github.com/sotto-edge/sotto/feature/identity/sso"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // serveUserInfo must first be called before any sign-in, because the discovery document is cached.
@@ -208,6 +209,7 @@ func TestSSOClientAuthentication(t *testing.T) {
 }
 
 func TestSSOClockTolerance(t *testing.T) {
+	suite.SkipIfShort(t)
 	r, admin := startWithAdmin(t)
 	p, now := startOIDC(r, admin), r.clock.Now()
 	p.mustSignIn(idClaims{"nbf": now.Unix() + 290})
@@ -249,6 +251,7 @@ func TestSSOClockTolerance(t *testing.T) {
 
 // Row I1: each vendor is simulated by the claims that it documents.
 func TestSSOPresets(t *testing.T) {
+	suite.SkipIfShort(t)
 	r, admin := startWithAdmin(t)
 	p := startOIDC(r, admin)
 	const tenant = "0a1b2c3d-1111-2222-3333-444455556666"
@@ -311,6 +314,7 @@ func TestSSOPresets(t *testing.T) {
 }
 
 func TestSSOPresetsForSAML(t *testing.T) {
+	suite.SkipIfShort(t)
 	r, admin := startWithAdmin(t)
 	p := startSAML(r, admin)
 	const claims = "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/"

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/tap"
 	"github.com/sotto-edge/sotto/test/lab/accesslink"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // demandDelay is the time from a demand to the first frame that follows it.
@@ -84,6 +85,7 @@ func newLimitedCall(t *testing.T) (*network, *encoder) {
 
 // A camera that follows its limit is compared with one that ignores it. Each figure is the mean of the seeds.
 func TestLimitRaisesLayerOnSlowLinks(t *testing.T) {
+	suite.SkipIfShort(t)
 	for name, c := range map[string]struct {
 		link     accesslink.Profile
 		download bool
@@ -98,7 +100,7 @@ func TestLimitRaisesLayerOnSlowLinks(t *testing.T) {
 		"150 kbit/s":   {link: newBottleneck(150, 300), gain: -0.01},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seeds := max(limitRuns[uint64](12), 3)
+			seeds := uint64(12)
 			run := func(add func(*network) *encoder) (frozen, layer float64) {
 				for seed := range seeds {
 					n := newNetwork(t, seed, time.Duration(20+int64(seed%3)*5)*ms)
@@ -129,6 +131,7 @@ func TestLimitRaisesLayerOnSlowLinks(t *testing.T) {
 // faster or slower, and each figure is the mean of the seeds. The viewer changes layers by chance, which moves
 // a figure by a tenth, whereas a limited middle layer loses a third.
 func TestLimitOnMarginalLinks(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, c := range []struct {
 		lines  float64
 		layers []int
@@ -161,7 +164,7 @@ func TestLimitOnMarginalLinks(t *testing.T) {
 			}
 			return height, switches
 		}
-		for _, rate := range c.links[:max(limitRuns[int64](3), 1)] {
+		for _, rate := range c.links {
 			unlimited, switchesBefore := measureHeight(rate, false)
 			limited, switches := measureHeight(rate, true)
 			t.Logf("%vp at %v kbit/s: %.0f to %.0f lines, %.1f to %.1f changes of layer", c.lines, rate, unlimited, limited, switchesBefore, switches)
@@ -188,13 +191,14 @@ func TestLimitEndsWithItsLayer(t *testing.T) {
 }
 
 func TestGoodLinkHasNoLimit(t *testing.T) {
+	suite.SkipIfShort(t)
 	for name, link := range map[string]accesslink.Profile{
 		"clean":    {Rates: []float64{20_000}},
 		"2 Mbit/s": newBottleneck(2000, 300),
 		"Wi-Fi":    {Rates: []float64{20_000}, Jitter: 15, Stall: 120, StallPeriod: 4000},
 		"5 % loss": {Loss: 0.05},
 	} {
-		for seed := range max(limitRuns[uint64](6), 2) {
+		for seed := range uint64(6) {
 			n := newNetwork(t, seed, 25*ms)
 			e := n.addFollowingCamera()
 			n.play(sec) // a stall during the first probes can keep the estimate low for seconds
@@ -208,6 +212,7 @@ func TestGoodLinkHasNoLimit(t *testing.T) {
 
 // The camera uses only a part of the estimate, which must not make the estimate fall.
 func TestLimitIsStable(t *testing.T) {
+	suite.SkipIfShort(t)
 	for name, link := range map[string]accesslink.Profile{"queue": slowLink, "policer": {Police: 850, Bucket: 30_000}} {
 		n, e := newLimitedCall(t)
 		n.setLink(link)
@@ -235,6 +240,7 @@ func TestLimitFollowsLink(t *testing.T) {
 }
 
 func TestLimitEndsAtOnce(t *testing.T) {
+	suite.SkipIfShort(t)
 	addViewer := func(n *network, e *encoder) *forward.Leg {
 		leg := n.join(3, unreporting).slot(1, rtp.KindVideo, vp8)
 		leg.Bind(e.track, n.now)

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // pacedCall has a publisher that paces each frame over 16 ms, and a subscriber behind each link.
@@ -74,6 +75,7 @@ func countBatches(packets []packet) int {
 
 // A paced frame leaves in batches for fast links, and is complete at most 1 ms later on every link.
 func TestFrameHoldFollowsEachLink(t *testing.T) {
+	suite.SkipIfShort(t)
 	rates := []int64{6e6, 15e6, 40e6, 100e6, 1000e6}
 	for _, packets := range []int{2, 4, 8} {
 		t.Run(fmt.Sprint(packets, " packets"), func(t *testing.T) {

@@ -9,10 +9,12 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // Two receivers watch one camera. One of them starts to send false feedback, or none.
 func TestFalseFeedbackHarmsOnlyItsSender(t *testing.T) {
+	suite.SkipIfShort(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for name, c := range map[string]struct {
 		// distort returns the arrival time to report for a packet, or 0 to report a loss.

@@ -12,6 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/sfu/bwe"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/rtcp"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // path is what lies between the node and one receiver: a bottleneck with a queue, and a receiver that reports what came when.
@@ -349,6 +350,7 @@ func pictureGivesWay(t *testing.T, k *call) {
 // C2: on a link that has become narrow, with a queue of 300 ms, media waits until the queue is gone, and from then on stays below what
 // the link carries: nothing is lost for what is tried in between, and it is not taken for somebody else's queue.
 func TestBottleneck(t *testing.T) {
+	suite.SkipIfShort(t)
 	runs, long := 0, 0
 	for _, rates := range [][]int{{150e3, 500e3, 1500e3}, {100e3, 350e3, 1200e3}, {130e3, 260e3, 1000e3}} {
 		for phase := range int64(10) {
@@ -419,6 +421,7 @@ func TestNoReports(t *testing.T) {
 // What is asked for while packets wait for room goes before them: it is what the picture stands still for. Only while a queue on the
 // path drains does it wait as everything does.
 func TestRepairsGoBeforeWhatWaits(t *testing.T) {
+	suite.SkipIfShort(t)
 	k := newCall(t, 6e6, 150e3, 500e3, 1500e3)
 	k.run(6*sec, nil)
 	k.p.rate = 300e3
@@ -504,6 +507,7 @@ func TestMuteDropsWhatWaits(t *testing.T) {
 
 // A camera that comes back after minutes of sound alone is there at once: sound has gone out meanwhile, but so has time.
 func TestPictureAfterSound(t *testing.T) {
+	suite.SkipIfShort(t)
 	k := newCall(t, 20e6, 500e3)
 	k.run(6*sec, nil)
 	cameras := k.m.s
@@ -533,6 +537,7 @@ func (s *source) screen(i int, asked bool) {
 // seconds for it, it takes those seconds; it is not given up for the next one, which would be as large. What is lost of it is sent
 // again, however late it has left.
 func TestSlides(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, nth := range []int{0, 37} {
 		for _, rate := range []int64{700e3, 1e6, 3e6} {
 			t.Run(fmt.Sprintf("%d kbit/s, one of %d lost", rate/1000, nth), func(t *testing.T) { slides(t, rate, nth) })
@@ -583,6 +588,7 @@ func slides(t *testing.T, rate int64, nth int) {
 // C2: a slide that takes a link seconds holds up neither sound nor a camera: that goes on meanwhile, as large as there is room for, and
 // the slide is there before the next one.
 func TestCameraBesideSlides(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, rate := range []int64{700e3, 1e6, 3e6} {
 		k := newCall(t, rate, 100e3, 350e3, 1200e3)
 		k.p.delay, k.p.view = 20*ms, newViewer(k.c)
@@ -622,6 +628,7 @@ func TestCameraBesideSlides(t *testing.T) {
 // Probes that begin with a picture, which leaves in one go, prove no more than the link carries: a layer that it has no room for is
 // never tried.
 func TestProbesProveNoMoreThanThereIs(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, link := range []int64{1400e3, 1500e3, 1600e3, 1700e3} {
 		k := newCall(t, link, 150e3, 1000e3, 2000e3)
 		k.p.delay, k.p.back = 50*ms, 50*ms

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/sfu/flexfec/flexfectest"
 	"github.com/sotto-edge/sotto/sfu/forward"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 var vp8WithFEC = forward.CodecMap{Codec: rtp.VP8, PayloadType: 96, RTX: 97, FEC: 49}
@@ -120,6 +121,7 @@ func TestParityOnlyWhereItHelps(t *testing.T) {
 
 // Parity costs no layer and fills no queue, however little room the link has beyond the picture.
 func TestParityTakesWhatIsLeft(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, link := range []int64{1400e3, 1500e3, 1700e3, 2000e3, 2500e3} {
 		without, with := farCall(t, vp8, link, 200*ms, 0, 150e3, 400e3, 1000e3), farCall(t, vp8WithFEC, link, 200*ms, 13, 150e3, 400e3, 1000e3)
 		with.p.longest = 0

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/udp"
 	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/sfu/bwe"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // polledHost runs a crowd on a node that reads its socket at an interval, and on a host that may pause.
@@ -70,6 +71,7 @@ func (h *polledHost) countMissing() uint64 {
 // On a fast, lossless link, short pauses of the node, the clients or both lose no video. With these seeds,
 // a feedback ends with the first packet after a pause, which looks like a collapse of the path.
 func TestPausesLoseNoVideo(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, c := range []struct {
 		cameras, rate int
 		interval      time.Duration

@@ -11,12 +11,14 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
 	"github.com/sotto-edge/sotto/test/lab/accesslink"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 var varyingRates = []float64{3000, 2200, 1400, 900, 1600, 2600, 1800, 700, 500, 1100, 2000, 3500, 1500, 800, 2400}
 
 // The link changes during a call. Each bound is for the mean of the seeds.
 func TestCommonLinks(t *testing.T) {
+	suite.SkipIfShort(t)
 	for name, c := range map[string]struct {
 		link                   accesslink.Profile
 		download               bool
@@ -35,7 +37,7 @@ func TestCommonLinks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var mean outcome
-			seeds := max(limitRuns[uint64](12), 3)
+			seeds := uint64(12)
 			for seed := range seeds {
 				n := newNetwork(t, seed, time.Duration(20+int64(seed%3)*5)*ms)
 				for range max(c.cameras, 1) {
@@ -96,7 +98,8 @@ func drawLink(random *rand.Rand) (link accesslink.Profile, download bool) {
 // The sender never keeps sending far more than the link delivers, and video keeps moving wherever audio and
 // the lowest layer fit.
 func TestRandomLinks(t *testing.T) {
-	for seed := range max(limitRuns[uint64](150), 12) {
+	suite.SkipIfShort(t)
+	for seed := range uint64(150) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		link, download := drawLink(random)
 		oneWay := time.Duration(5+random.Int64N(55)) * ms
@@ -119,6 +122,7 @@ func TestRandomLinks(t *testing.T) {
 }
 
 func TestScreenKeepsUp(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, c := range []struct {
 		rate       float64
 		layer      float64
@@ -162,6 +166,7 @@ func TestLinkBelowTheLowestLayer(t *testing.T) {
 
 // Nothing passes in either direction, as during a change of network.
 func TestVideoReturnsAfterAnOutage(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, outage := range []time.Duration{50 * ms, 75 * ms, 100 * ms, 150 * ms, 190 * ms, 250 * ms, 400 * ms, sec, 3 * sec, 8 * sec} {
 		n := newNetwork(t, 1, 25*ms)
 		n.addCamera()
@@ -223,13 +228,14 @@ func TestSlidesBesideACameraOnANarrowLink(t *testing.T) {
 
 // The link falls below the bitrate of the lowest layer, or of a sender that has only one.
 func TestScreenOnALinkBelowItsBitrate(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, c := range []struct {
 		rate       float64
 		single     bool
 		longestLag time.Duration
 	}{{450, false, 10 * sec}, {250, false, 18 * sec}, {1000, true, 6 * sec}, {600, true, 8 * sec}} {
 		var mean outcome
-		seeds := max(limitRuns[uint64](6), 3)
+		seeds := uint64(6)
 		for seed := range seeds {
 			n := newNetwork(t, seed, time.Duration(1+24*int64(seed%2))*ms)
 			screen := n.addScreen(20_000, func() bool { return true })
@@ -255,6 +261,7 @@ func TestScreenOnALinkBelowItsBitrate(t *testing.T) {
 
 // A sudden drop in capacity can look like a competing flow, and a screen always has enough to send to keep the queue full.
 func TestScreenDoesNotCompeteWithItself(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, c := range []struct {
 		rate float64
 		seed uint64

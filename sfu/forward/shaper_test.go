@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/media/rtp"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // shapedCall adds a single-layer video of 700 kbit/s and 15 frames per second to a call with a small camera.
@@ -66,8 +67,9 @@ var shapedLinks = map[string]shapedLink{
 // A token bucket passes a short probe at any bitrate. A video that exceeds its sustained rate stays
 // paused all the same, and resumes when the limit is lifted.
 func TestOversizedVideoStaysPausedBehindShaper(t *testing.T) {
+	suite.SkipIfShort(t)
 	for name, link := range shapedLinks {
-		for i, camera := range []int{30e3, 80e3, 200e3}[:limitRuns[int64](3)] {
+		for i, camera := range []int{30e3, 80e3, 200e3} {
 			t.Run(fmt.Sprint(name, " ", camera), func(t *testing.T) {
 				k := newShapedCall(t, camera)
 				k.p.delay, k.p.back = time.Duration(i*10)*ms, time.Duration(i*10)*ms
@@ -127,9 +129,10 @@ func TestOnlyVideoResumesAfterCongestion(t *testing.T) {
 
 // Probes grow until they outlast what a large bucket gains between two of them.
 func TestOversizedVideoStaysPausedBehindLargeBucket(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, burst := range []int64{256 << 10, 512 << 10, 1 << 20} {
 		for _, camera := range []int{0, 30e3, 200e3} {
-			for phase := range limitRuns[int64](3) {
+			for phase := range int64(3) {
 				t.Run(fmt.Sprint(burst>>10, " KiB ", camera, " ", phase), func(t *testing.T) {
 					k := newShapedCall(t, camera)
 					if k.p.delay = time.Duration(phase*7) * ms; camera == 0 {

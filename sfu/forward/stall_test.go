@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // starve makes the receiver alternate between stalls and short runs, of random lengths around the given ones.
@@ -71,6 +72,7 @@ func TestStarvedReceiverGetsVideo(t *testing.T) {
 }
 
 func TestStallsDoNotHideABottleneck(t *testing.T) {
+	suite.SkipIfShort(t)
 	for seed := range uint64(4) {
 		k := newCall(t, 6e6, 150e3, 500e3, 1500e3)
 		k.p.starve(seed, 100*ms, 500*ms)

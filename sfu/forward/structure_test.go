@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/rtp"
 	"github.com/sotto-edge/sotto/sfu/forward"
 	"github.com/sotto-edge/sotto/sfu/layer/layertest"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 var av1 = forward.CodecMap{Codec: rtp.AV1, PayloadType: 45, RTX: 46}
@@ -93,6 +94,7 @@ func (d *reader) read() {
 // the way in, and sent again once or three times until it arrives, or never, a receiver has the best layer soon all the same, and the
 // publisher is not asked for a key frame more often than it takes.
 func TestFirstStructureIsLost(t *testing.T) {
+	suite.SkipIfShort(t)
 	for _, ksvc := range []bool{true, false} {
 		for at := range uint64(4) { // which packet is lost
 			for _, tries := range []int{1, 3, 1000} {

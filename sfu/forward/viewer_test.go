@@ -7,6 +7,7 @@ import (
 	pionrtcp "github.com/pion/rtcp"
 
 	"github.com/sotto-edge/sotto/internal/system/mono"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // viewer is what shows the picture of a path's receiver: it asks for what is missing, and shows what can be decoded, when that can be.
@@ -135,6 +136,7 @@ func (v *viewer) show(end uint16, now mono.Time) {
 // C2: a link that becomes a bottleneck of 300 kbit/s with a queue of 300 ms lets the picture stand still for at most 300 ms in nine of
 // ten runs: what fills the queue must be seen soon, and what is to be shown behind it must be the first that leaves when it is gone.
 func TestFreezeAtBottleneck(t *testing.T) {
+	suite.SkipIfShort(t)
 	runs, long := 0, 0
 	for _, rates := range [][]int{{80e3, 350e3, 1000e3}, {130e3, 260e3, 1200e3}, {130e3, 500e3, 1700e3}} {
 		for phase := range int64(20) {

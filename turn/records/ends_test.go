@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 func TestOnlyStandbysNeedReleases(t *testing.T) {
@@ -34,6 +35,7 @@ func TestOnlyStandbysNeedReleases(t *testing.T) {
 }
 
 func TestReleasesDisplaceNoTermination(t *testing.T) {
+	suite.SkipIfShort(t)
 	s := open(t, nil)
 	s.Close() // the file would take most of the time
 	for i := range maxEnds {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // openOnSlowDisk returns a store whose compactions, except the first, take a given time to sync.
@@ -74,6 +75,7 @@ func TestCloseWaitsBrieflyForTermination(t *testing.T) {
 }
 
 func TestKillDuringCompactionLosesNothing(t *testing.T) {
+	suite.SkipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		s, count := openOnSlowDisk(t, time.Minute), 0
 		for range 2 { // the first round causes the compaction

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/perc/frame"
 	"github.com/sotto-edge/sotto/perc/mls"
 	"github.com/sotto-edge/sotto/signaling/wire"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 const victimID = "victim"
@@ -277,6 +278,7 @@ func (n *hostileNode) checkInvariants(step int) {
 // application has chosen E2EEPreferred and has been told of the fallback, and has agreed if it must consent.
 // Row ME8.
 func TestInvariantsUnderArbitraryNodeMessages(t *testing.T) {
+	suite.SkipIfShort(t)
 	covered := map[string]int{}
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -239,6 +239,7 @@ func (r *rotten) Put(ctx context.Context, name string, from *os.File) error {
 
 // AV7: in each month a backup is fetched from where it is kept, loaded and compared; one that is damaged is found, told and replaced.
 func TestProved(t *testing.T) {
+	suite.SkipIfShort(t)
 	disk := &rotten{Folder: place.Folder{In: t.TempDir(), Name: "core"}}
 	s := newSite(t, disk)
 	for _, wait := range []time.Duration{0, time.Hour} { // the first full one, and the first on it

@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/destination"
 	"github.com/sotto-edge/sotto/control/lineage"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // interruptedPlace ends the process's context right after an upload.
@@ -25,6 +26,7 @@ func (p interruptedPlace) Put(ctx context.Context, name string, from *os.File) e
 }
 
 func TestOnlyForgottenBackupsBeginALine(t *testing.T) {
+	suite.SkipIfShort(t)
 	returnFromImage := func(s *site, change func(*regular.Status)) {
 		image := s.pass(time.Hour)
 		s.pass(time.Hour)

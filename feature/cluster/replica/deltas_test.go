@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
 // describeMeeting returns a state in which each event changes one of 400 lines. It is too small for deltas at times.
@@ -19,6 +21,7 @@ func describeMeeting(events int) string {
 
 // The simulation compares every state that a standby gets with the full checkpoint, and checks each takeover.
 func TestStandbyFollowsDeltasThroughGapsAndRestarts(t *testing.T) {
+	suite.SkipIfShort(t)
 	var total Stats
 	for seed := range uint64(12) {
 		simulate(t, 3, func(s *simulation) {

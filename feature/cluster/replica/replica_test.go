@@ -337,6 +337,7 @@ func TestASuspendedOwnerIsNotTakenOver(t *testing.T) {
 // The simulation checks the invariants at every step. After the faults end, a meeting that has
 // survived must have one owner and a hot standby.
 func TestRandomFaults(t *testing.T) {
+	suite.SkipIfShort(t)
 	histories, survived := 30, 0
 	if suite.Selected(suite.Cluster) {
 		histories = 400

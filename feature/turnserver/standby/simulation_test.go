@@ -33,6 +33,7 @@ const (
 //
 // The seed decides the steps, but not the order of goroutines. Repeat one with -seed N -seeds 1 -count 20.
 func TestSimulatedRelays(t *testing.T) {
+	suite.SkipIfShort(t)
 	count := *seedCount
 	if count == 0 {
 		count = map[bool]uint64{false: 10, true: 200}[suite.Selected(suite.TURN)]
