@@ -11,6 +11,9 @@ import { fullChromium, selected } from './suites.mjs'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
 const reporters = ['spec', './reporter.mjs'].flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout'])
+// As root, Chromium raises the priority of its media threads, which starve a page's main thread on a slow machine.
+// A run of a suite keeps those priorities, because it may measure gaps in audio.
+const limitPriorities = process.env.SOTTO_SUITE ? [] : ['setpriv', '--bounding-set=-sys_nice']
 
 /** Runs one file and returns whether it passed. */
 function runFile(file) {
@@ -19,7 +22,7 @@ function runFile(file) {
   // Chromium's headless shell is the same engine without browser UI, at a fraction of the CPU time per page.
   const usesShell = !fullChromium.includes(file) && !selected('timing')
   const env = { ...usesShell && { SOTTO_CHROMIUM: '/usr/bin/chromium-headless-shell' }, ...process.env }
-  const { status, error } = spawnSync('../../scripts/isolate/run.sh', [process.execPath, '--test', ...reporters, path], { cwd: here, stdio: 'inherit', env })
+  const { status, error } = spawnSync('../../scripts/isolate/run.sh', [...limitPriorities, process.execPath, '--test', ...reporters, path], { cwd: here, stdio: 'inherit', env })
   if (error) throw error
   return status === 0
 }

@@ -15,9 +15,9 @@ let ben // Chromium
 let cleo // Firefox
 const everybody = () => [ann, ben, cleo]
 const others = (p) => everybody().filter((o) => o !== p)
-// Three pages at full size saturate a slow machine, which then takes half a minute for a click.
-// Only the suite browsers needs that size, for three simulcast layers and for the screenshots.
-const size = selected('browsers') ? {} : { width: 480, height: 270, fps: 6, viewport: { width: 1024, height: 480 } }
+// Three pages at full size saturate a slow machine. Only the suite browsers needs that size, for three
+// simulcast layers and for the screenshots. The smaller window still has every button of the bar.
+const size = selected('browsers') ? {} : { width: 480, height: 270, fps: 6, viewport: { width: 920, height: 520 } }
 /** In the suite browsers, takes a screenshot once the notices have expired. */
 async function shot(p, name) {
   if (!selected('browsers')) return
