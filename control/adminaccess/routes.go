@@ -31,11 +31,12 @@ func (r Route) isRead() bool {
 }
 
 // ListUnrestrictedOnly returns the operations that a restricted device cannot use, because they return
-// a credential or a file.
+// a file, or return or set a credential.
 func ListUnrestrictedOnly() []string {
 	return []string{
 		"create-admin-token", "create-application-key", "create-stream-key", "get-captions-token", "get-sip-token", "get-streaming-token",
 		"make-cluster-token", "make-join-token", "make-opener-token", "make-relay-token", "make-stream-token", "open-meeting", "reset-links",
+		"put-sip-account", "put-sip-trunk",
 		"download-recording-archive", "download-recording-video", "export-activity", "export-sip-cdrs", "export-usage",
 	}
 }

@@ -51,11 +51,11 @@ func TestRestrictedDeviceGetsNoCredentialOrExport(t *testing.T) {
 	})
 	for _, route := range listAdminRoutes(t, root) {
 		method, path := route.Split()
-		returnsSecretOrFile := slices.ContainsFunc([]string{"token", "export-", "download-recording", "create-application-key", "create-stream-key", "open-meeting", "reset-links"}, func(part string) bool {
+		hasSecretOrFile := slices.ContainsFunc([]string{"token", "export-", "download-recording", "create-application-key", "create-stream-key", "open-meeting", "reset-links", "put-sip-account", "put-sip-trunk"}, func(part string) bool {
 			return strings.Contains(route.Operation, part)
 		})
 		switch {
-		case !returnsSecretOrFile || slices.Contains(allowed, route.Operation):
+		case !hasSecretOrFile || slices.Contains(allowed, route.Operation):
 		case !slices.Contains(adminaccess.ListUnrestrictedOnly(), route.Operation):
 			t.Errorf("%s is open to restricted devices", route.Operation)
 		case !slices.Contains(operatorsOnly, route.Operation):
