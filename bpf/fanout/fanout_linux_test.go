@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"net"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -157,16 +158,25 @@ func TestBlockedTriggerLosesNothing(t *testing.T) {
 
 func TestFullQueueDropsOnlyWhatDoesNotFit(t *testing.T) {
 	n := newNetwork(t)
+	// A core that sends an MLD report also sends what it finds in the queue, which changes the order.
+	must.Succeed(t, os.WriteFile("/proc/sys/net/ipv6/conf/s0/disable_ipv6", []byte("1"), 0))
 	s, other := n.subscribe(ipv4).prove(), n.subscribe(ipv4).prove()
 	s.run("tc qdisc add dev s0 root tbf rate 1gbit burst 100k limit 700")
-	for range 3 {
-		s.queue(100, 200, 200, 50)
-		other.queue(900, 1000, 1000)
-	}
-	other.expected = nil
-	s.exchange(300)
-	other.exchange(100)
-	if drops := s.socket.Stats().SendDrops; drops != 9 || !other.flow.UsesKernel() || s.engine.Count(udp.SendFailed) > 0 {
+	// A late notification about the new device causes samples, whose drops the socket does not count.
+	var drops uint64
+	must.WaitFor(t, "a round without a sample", func() bool {
+		samples, before := s.engine.Count(udp.Sampled), s.socket.Stats().SendDrops
+		for range 3 {
+			s.queue(100, 200, 200, 50)
+			other.queue(900, 1000, 1000)
+		}
+		other.expected = nil
+		s.exchange(300)
+		other.exchange(100)
+		drops = s.socket.Stats().SendDrops - before
+		return s.engine.Count(udp.Sampled) == samples
+	})
+	if drops != 9 || !other.flow.UsesKernel() || s.engine.Count(udp.SendFailed) > 0 {
 		t.Errorf("%d packets were dropped, want 9, and %d left the kernel path", drops, s.engine.Count(udp.SendFailed))
 	}
 }
