@@ -36,7 +36,7 @@ func ListUnrestrictedOnly() []string {
 	return []string{
 		"create-admin-token", "create-application-key", "create-stream-key", "get-captions-token", "get-sip-token", "get-streaming-token",
 		"make-cluster-token", "make-join-token", "make-opener-token", "make-relay-token", "make-stream-token", "open-meeting", "reset-links",
-		"put-sip-account", "put-sip-trunk",
+		"change-settings", "put-sip-account", "put-sip-trunk",
 		"download-recording-archive", "download-recording-video", "export-activity", "export-sip-cdrs", "export-usage",
 	}
 }

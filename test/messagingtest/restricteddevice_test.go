@@ -51,7 +51,7 @@ func TestRestrictedDeviceGetsNoCredentialOrExport(t *testing.T) {
 	})
 	for _, route := range listAdminRoutes(t, root) {
 		method, path := route.Split()
-		hasSecretOrFile := slices.ContainsFunc([]string{"token", "export-", "download-recording", "create-application-key", "create-stream-key", "open-meeting", "reset-links", "put-sip-account", "put-sip-trunk"}, func(part string) bool {
+		hasSecretOrFile := slices.ContainsFunc([]string{"token", "export-", "download-recording", "create-application-key", "create-stream-key", "open-meeting", "reset-links", "change-settings", "put-sip-account", "put-sip-trunk"}, func(part string) bool {
 			return strings.Contains(route.Operation, part)
 		})
 		switch {
