@@ -35,14 +35,14 @@ func TestOnlyManagedDevicesAreAdmitted(t *testing.T) {
 			return d, s, err
 		}
 
-		must.Succeed(r.T, setPolicy("restrict", ""))
+		r.refused(setPolicy("block", "?signOut=true"), 409, "would_lock_out")
+		r.operator(http.MethodPut, "/v1/device-policy", `{"lockSeconds":60,"unmanaged":"restrict"}`)
 		session = must.Get(bob.Resume(ctx, session))(r.T)
 		laptop, managed, err := signIn(token.Token)
 		if err != nil || managed.Restricted || !session.Restricted || managed.LockSeconds != 60 {
 			r.Fatalf("managed %+v, unmanaged %+v, %v", managed, session, err)
 		}
 
-		r.refused(setPolicy("block", "?signOut=true"), 409, "would_lock_out")
 		if w := r.operator(http.MethodPut, "/v1/device-policy?signOut=true", `{"lockSeconds":0,"unmanaged":"block"}`); w.Code != 409 {
 			r.Errorf("the operator blocked every administrator: %d", w.Code)
 		}

@@ -83,7 +83,11 @@ func (s *Settings) changePolicy(ctx context.Context, in *policyIn) (*route.Body[
 		return nil, core.BadRequest(errors.New("lockSeconds: want 0 or 30 to 86400"))
 	}
 	object := fmt.Sprintf("lockSeconds: %d, unmanaged: %s", p.LockSeconds, p.Unmanaged)
-	return route.Respond(p, applyChange(ctx, core.CallerOf(ctx), s.core, in.ChangeQuery, "device.policy", object, func(tx *store.Tx, organisation string) error {
+	c := core.CallerOf(ctx)
+	return route.Respond(p, applyChange(ctx, c, s.core, in.ChangeQuery, "device.policy", object, func(tx *store.Tx, organisation string) error {
+		if err := c.RequireUnrestricted(tx, c.NewEntry("device.policy", organisation, object)); err != nil { // it could lift its restriction
+			return err
+		}
 		if err := httpapi.CheckRead(in.Precondition, func() (core.DevicePolicy, error) { return core.ReadDevicePolicy(tx, organisation) }); err != nil {
 			return err
 		}
@@ -122,7 +126,8 @@ func readInventory(tx *store.Tx, c *core.Core, organisation string) (inventory, 
 	return out, err
 }
 
-// applyChange makes and audits a change, unless checkLockout refuses its result.
+// applyChange makes and audits a change, unless checkLockout refuses its result, or it restricts or
+// blocks the caller's device, which could then not undo it.
 func applyChange(ctx context.Context, c *core.Caller, s *core.Core, q ChangeQuery, event, object string, change func(tx *store.Tx, organisation string) error) error {
 	return s.UpdateAsCaller(ctx, c, policy.Settings, func(tx *store.Tx) (core.Entry, error) {
 		organisation, err := c.ResolveOrganisation(tx, q.Organisation)
@@ -134,13 +139,17 @@ func applyChange(ctx context.Context, c *core.Caller, s *core.Core, q ChangeQuer
 		if err != nil {
 			return e, err
 		}
+		had, err := readOwnAccess(tx, c)
+		if err != nil {
+			return e, err
+		}
 		if err := change(tx, organisation); err != nil {
 			return e, err
 		}
-		if !c.Operator {
-			if err := core.EnforceDevicePolicy(tx, c.Account, c.Device, e, errOwnDevice); err != nil {
-				return e, err
-			}
+		if has, err := readOwnAccess(tx, c); err != nil {
+			return e, err
+		} else if has == core.UnmanagedBlock || has == core.UnmanagedRestrict && had != has {
+			return e, core.Refuse(e, core.CauseUnmanaged, errOwnDevice())
 		}
 		after, err := readInventory(tx, s, organisation)
 		if err != nil {
@@ -150,8 +159,17 @@ func applyChange(ctx context.Context, c *core.Caller, s *core.Core, q ChangeQuer
 	})
 }
 
+// readOwnAccess returns the rule that applies to the caller's device.
+func readOwnAccess(tx *store.Tx, c *core.Caller) (string, error) {
+	if c.Operator {
+		return core.UnmanagedAllow, nil
+	}
+	p, err := core.ResolveDevicePolicy(tx, c.Account, c.Device)
+	return p.Unmanaged, err
+}
+
 func errOwnDevice() *problem.Problem {
-	return problem.Coded(http.StatusConflict, "would_lock_out", "this change would block your own device", "make it on a device that stays managed")
+	return problem.Coded(http.StatusConflict, "would_lock_out", "this change would restrict or block your own device", "make it on a device that stays managed")
 }
 
 // checkLockout refuses a change that leaves no administrator to undo it, or that blocks devices

@@ -234,6 +234,10 @@ func (o *oauthClients) create(ctx context.Context, c *core.Caller, organisation 
 	}
 	// The secret is added last, because the response to an Idempotency-Key is stored.
 	return core.Read(ctx, o.core, func(tx *store.Tx) (wire.OAuthClient, error) {
+		// A repeated request skips the checks of the transaction.
+		if err := c.RequireUnrestricted(tx, c.NewEntry("oauth.client.create", c.Account.Organisation, out.ID)); err != nil {
+			return wire.OAuthClient{}, err
+		}
 		stored, err := o.findManaged(tx, c, out.ID, &core.Entry{Event: "oauth.client.create"})
 		out.Secret = stored.deriveSecret(o.secrets)
 		return out, err

@@ -174,7 +174,7 @@ const cases: readonly Case[] = [
   },
   { // last, because the lock asks for a PIN
     form: 'device-policy', page: ['device-policy'], path: '/v1/device-policy', input: { lockSeconds: '14400' },
-    other: change({ unmanaged: 'restrict' }), shown: /→ Allow without copying/, result: { lockSeconds: 14_400, unmanaged: 'restrict' },
+    other: change({ lockSeconds: 3600 }), shown: /→ After 60 minutes/, result: { lockSeconds: 14_400 },
   },
 ];
 

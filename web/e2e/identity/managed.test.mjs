@@ -34,6 +34,14 @@ function openDevice(context, name) {
   return Device.open({ person }, server, name, '/messages')
 }
 
+async function openUnmanagedConsole() {
+  const page = new ConsolePage(await (await profile.browser().newContext({ locale: 'en-US' })).newPage())
+  await page.page.goto(`https://localhost:${new URL(server.admin).port}/console/`)
+  await page.enterPassword(administrator)
+  await page.see('.workspace')
+  return page
+}
+
 async function submitAccess(unmanaged) {
   await ui.fill({ unmanaged })
   await ui.action('submit').click()
@@ -186,22 +194,26 @@ test('a new lock applies at a reload, and a blocked device is told why after its
 
 test('the console marks a token that has ended with the access of its creator', { timeout }, async () => {
   await runCtl(server, 'devices', 'policy', '--lock', '0', '--unmanaged', 'allow')
-  const signIn = async () => {
-    const page = new ConsolePage(await (await profile.browser().newContext({ locale: 'en-US' })).newPage())
-    await page.page.goto(`https://localhost:${new URL(server.admin).port}/console/`)
-    await page.enterPassword(administrator)
-    await page.see('.workspace')
-    return page
-  }
   const { users } = await runCtl(server, 'users')
-  const own = await signIn()
+  const own = await openUnmanagedConsole()
   await own.open('users', users.find(({ email }) => email === administrator.email).id)
   await own.action('revoke-all').click()
   const dialog = await own.see('dialog[open]', 'Your own password and second factors stay valid')
   await own.action('submit', dialog).click()
   await until('the revocation', async () => JSON.stringify(await runCtl(server, 'audit', '--event', 'grant.revoke.all')).includes('grant.revoke.all'))
-  const fresh = await signIn()
+  const fresh = await openUnmanagedConsole()
   await fresh.open('device-policy')
   await fresh.see('table', 'Enrolls no more devices')
   await fresh.review('enrollment-token-ended')
+})
+
+test('an administrator on a restricted device cannot lift the restriction', { timeout }, async () => {
+  await runCtl(server, 'devices', 'policy', '--unmanaged', 'restrict')
+  const restricted = await openUnmanagedConsole()
+  await restricted.open('device-policy')
+  await restricted.fill({ unmanaged: 'allow' })
+  await restricted.action('submit').click()
+  await restricted.see('[role=alert]', 'You cannot do this on an unmanaged device')
+  await restricted.review('device-policy-restricted')
+  assert.equal((await runCtl(server, 'devices', 'policy')).unmanaged, 'restrict')
 })

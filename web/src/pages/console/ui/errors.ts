@@ -14,7 +14,7 @@ const codesByStatus: Readonly<Record<number, string>> = {
 };
 
 /** The errors of signing in and of second factors, which have the client's text. */
-const accountCode = /^(code|device|enroll|factor|flow|passkey|password|reauthentication|second_factor|sign_in|sso)_|^last_factor$/;
+const accountCode = /^(code|device(?!_restricted)|enroll|factor|flow|passkey|password|reauthentication|second_factor|sign_in|sso)_|^last_factor$/;
 
 /** Returns a translated summary of an error, and the server's explanation, which is in English. A plain Error is shown as it is, so a form can throw a translated message. */
 export function describeError(error: unknown): ErrorDescription {
