@@ -119,7 +119,7 @@ func newSharedResources(uplinkRate int64, base governor) sharedResources {
 
 // governQuota also corrects the shards' samples: a throttled thread looks busy and behind, but it is
 // the quota that is short. If other work uses so much of it that the quota's governor will never
-// reduce video, the samples stay as they are, so that the shards' governors can.
+// reduce the oldest meeting's video, the samples stay as they are, so that the shards' governors can.
 func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
 	if u.Cores == 0 {
 		r.quota.addSample(0, 0, false)
@@ -130,7 +130,7 @@ func (r *sharedResources) governQuota(u cpuquota.Usage, shards []loadSample) {
 		if u.Throttled {
 			u.Share = max(u.Share, backlogDemand*s.backlog)
 		}
-		if u.Throttled && media+maxOtherShare >= sharedShedFrom {
+		if u.Throttled && media+maxOtherShare >= 1 {
 			shards[i] = loadSample{utilization: min(s.utilization, u.Cores, cool), packetRate: s.packetRate}
 		}
 	}

@@ -74,16 +74,25 @@ func TestOverflowUnderAQuotaShedsMostVideoAtOnce(t *testing.T) {
 	}
 }
 
-func TestSaturatedShardShedsVideoWhileOtherWorkUsesTheQuota(t *testing.T) {
-	for _, cores := range []float64{1, 2, 2.5, 3, 4, 16} {
-		r, thread := newSharedResources(0, newTestGovernor(35)), newTestGovernor(35)
+func TestShardShedsVideoOnlyIfSaturatedWhileOtherWorkUsesTheQuota(t *testing.T) {
+	const reserve = 35
+	findReduction := func(cores float64, sample loadSample) int {
+		r, thread := newSharedResources(0, newTestGovernor(reserve)), newTestGovernor(reserve)
 		for range 50 {
-			shards := []loadSample{{utilization: 1, backlog: 1, overflowed: true, packetRate: 100_000}}
-			r.governQuota(cpuquota.Usage{Cores: cores, Share: 1, OwnShare: 1 / cores, Throttled: true}, shards)
+			shards := []loadSample{sample}
+			r.governQuota(cpuquota.Usage{Cores: cores, Share: 1, OwnShare: sample.utilization / cores, Throttled: true}, shards)
 			thread.addSample(shards[0])
 		}
-		if max(thread.reduction, r.quota.reduction) == 0 {
-			t.Errorf("a quota of %v CPUs: no governor reduces video", cores)
+		return max(thread.reduction, r.quota.reduction)
+	}
+	for _, cores := range []float64{1, 2, 2.2, 2.5, 3, 4, 16} {
+		for _, overflowed := range []bool{false, true} {
+			if got := findReduction(cores, loadSample{utilization: 1, backlog: 1, overflowed: overflowed, packetRate: 100_000}); got <= reserve {
+				t.Errorf("a quota of %v CPUs, overflow %t: the reduction is %d, which spares the oldest meeting", cores, overflowed, got)
+			}
+		}
+		if got := findReduction(cores, loadSample{utilization: 0.3, backlog: 1, packetRate: 100_000}); got > 0 {
+			t.Errorf("a quota of %v CPUs: a lightly loaded shard reduces by %d", cores, got)
 		}
 	}
 }
