@@ -8,32 +8,32 @@ godebug x509negativeserial=1
 require (
 	filippo.io/age v1.4.0
 	github.com/Azure/go-ntlmssp v0.1.1
-	github.com/abema/go-mp4 v1.7.1
+	github.com/abema/go-mp4 v1.8.0
 	github.com/alecthomas/kong v1.17.0
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/beevik/etree v1.8.1
 	github.com/blevesearch/snowballstem v0.9.0
-	github.com/bluenviron/gortmplib v1.0.1
-	github.com/caddyserver/certmagic v0.25.6
+	github.com/bluenviron/gortmplib v1.0.1 // held: later releases need mediacommon 2.10, whose module could not be downloaded
+	github.com/caddyserver/certmagic v0.26.1
 	github.com/cilium/ebpf v0.22.0
-	github.com/cloudflare/circl v1.6.5
+	github.com/cloudflare/circl v1.7.0
 	github.com/coder/websocket v1.8.17
 	github.com/coreos/go-oidc/v3 v3.22.0
 	github.com/crewjam/saml v0.6.5
-	github.com/danielgtaylor/huma/v2 v2.41.0
+	github.com/danielgtaylor/huma/v2 v2.42.0
 	github.com/dop251/goja v0.0.0-20261203221755-2444fb574d84
 	github.com/elimity-com/scim v0.0.0-20260728105928-2641426a1539
 	github.com/emersion/go-message v0.18.2
 	github.com/emersion/go-smtp v0.26.1
-	github.com/emiago/sipgo v1.7.5
+	github.com/emiago/sipgo v1.8.1
 	github.com/go-jose/go-jose/v4 v4.1.9
 	github.com/go-ldap/ldap/v3 v3.4.15
-	github.com/go-webauthn/webauthn v0.18.2
-	github.com/golang-jwt/jwt/v5 v5.4.0
+	github.com/go-webauthn/webauthn v0.19.0
+	github.com/golang-jwt/jwt/v5 v5.5.0
 	github.com/google/go-cmp v0.7.0
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/hashicorp/yamux v0.1.2
-	github.com/icholy/digest v1.2.0
+	github.com/icholy/digest v1.2.1
 	github.com/ikawaha/kagome-dict/ipa v1.2.5 // held with kagome
 	github.com/ikawaha/kagome/v2 v2.10.2 // held: search indexes store its word boundaries, so an upgrade may have to raise terms.Version
 	github.com/jackc/pgpassfile v1.0.0
@@ -41,13 +41,13 @@ require (
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/letsencrypt/pebble/v2 v2.10.3
 	github.com/mholt/acmez/v3 v3.2.0
-	github.com/miekg/dns v1.1.75
+	github.com/miekg/dns v1.1.76
 	github.com/minio/minio-go/v7 v7.4.1
-	github.com/nyaruka/phonenumbers v1.8.1
+	github.com/nyaruka/phonenumbers/v2 v2.1.2
 	github.com/pelletier/go-toml/v2 v2.4.3
 	github.com/pion/datachannel v1.6.4
 	github.com/pion/dtls/v3 v3.1.16 // v4 needs webrtc/v5, which is a release candidate
-	github.com/pion/ice/v4 v4.4.13
+	github.com/pion/ice/v4 v4.4.14
 	github.com/pion/interceptor v0.1.54
 	github.com/pion/logging v0.2.4
 	github.com/pion/rtcp v1.2.21
@@ -56,7 +56,7 @@ require (
 	github.com/pion/sdp/v3 v3.0.20
 	github.com/pion/srtp/v3 v3.1.3
 	github.com/pion/stun/v4 v4.0.1
-	github.com/pion/transport/v5 v5.1.7
+	github.com/pion/transport/v5 v5.1.8
 	github.com/pion/turn/v3 v3.0.3 // an old client, against which the relay is tested
 	github.com/pion/turn/v5 v5.1.5
 	github.com/pion/webrtc/v4 v4.2.32
@@ -107,7 +107,7 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/go-sourcemap/sourcemap v2.1.4+incompatible // indirect
 	github.com/go-viper/mapstructure/v2 v2.6.0 // indirect
-	github.com/go-webauthn/x v0.4.1 // indirect
+	github.com/go-webauthn/x v0.5.0 // indirect
 	github.com/gobwas/httphead v0.1.0 // indirect
 	github.com/gobwas/ws v1.6.1 // indirect
 	github.com/google/btree v1.1.3 // indirect

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/nyaruka/phonenumbers"
+	"github.com/nyaruka/phonenumbers/v2"
 )
 
 var update = flag.Bool("update", false, "regenerate plans.tsv")
