@@ -67,12 +67,9 @@ func (c client) newRequest(ctx context.Context, d delivery) (*http.Request, erro
 	if err != nil {
 		return nil, err
 	}
-	lifetime, topic := timeToLive, d.message.Space
-	if d.message.Call != "" {
-		topic += " call" // the outcome of a call replaces its ring, but no message
-		if d.message.Call != wire.PartyMissed {
-			lifetime = calls.RingTime
-		}
+	lifetime := timeToLive
+	if d.message.Call != "" && d.message.Call != wire.PartyMissed {
+		lifetime = calls.RingTime
 	}
 	authorization, err := c.vapid.authorize(request.URL, time.Now())
 	request.Header.Set("Authorization", authorization)
@@ -80,7 +77,9 @@ func (c client) newRequest(ctx context.Context, d delivery) (*http.Request, erro
 	request.Header.Set("Content-Type", "application/octet-stream")
 	request.Header.Set("TTL", strconv.Itoa(int(lifetime.Seconds())))
 	request.Header.Set("Urgency", "high") // RFC 8030 §5.3: a device in power saving defers lower ones
-	request.Header.Set("Topic", deriveTopic(d.to, topic))
+	if d.collapsible {
+		request.Header.Set("Topic", deriveTopic(d.to, d.message.Space))
+	}
 	return request, err
 }
 

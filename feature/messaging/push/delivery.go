@@ -25,6 +25,9 @@ type delivery struct {
 	message  wire.PushMessage
 	failures int
 	bulk     bool
+	read     int64 // the member's read position in the space
+	// collapsible gives the message a topic; see collapsePolicy.
+	collapsible bool
 }
 
 // attemptDelivery posts a message once. It returns the delay before the next attempt, or zero.

@@ -82,6 +82,8 @@ type Service struct {
 	bulk    *queue // apart, so that a message to the whole company does not delay all other spaces
 	wake    chan struct{}
 
+	collapse *collapsePolicy // belongs to Run
+
 	sent, failed, blocked, gone, dropped atomic.Int64
 	lastWarning                          atomic.Int64 // Unix time
 
@@ -102,7 +104,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	cfg.Delay = cmp.Or(cfg.Delay, defaultDelay)
 	s := &Service{
-		cfg: cfg, client: client{identity, cfg.Guard.NewTransport()}, wake: make(chan struct{}, 1),
+		cfg: cfg, client: client{identity, cfg.Guard.NewTransport()}, wake: make(chan struct{}, 1), collapse: newCollapsePolicy(),
 		notices: map[string][]notice{}, signedOut: map[string]bool{}, vendors: trackVendors(cfg.Dependencies),
 	}
 	s.queue, s.bulk = newQueue(s.attemptDelivery), newQueue(s.attemptDelivery)
@@ -199,6 +201,7 @@ func (s *Service) processBatch(ctx context.Context) error {
 		return err
 	}
 	for _, d := range deliveries {
+		d.collapsible = !s.collapse.takeAllowance(d.to.device, d.message, d.read, s.cfg.Now())
 		q := s.queue
 		if d.bulk {
 			q = s.bulk
@@ -241,7 +244,7 @@ func (s *Service) selectDeliveries(ctx context.Context, notices map[string][]not
 				if silenced, err := status.IsSilenced(tx, to.account, s.cfg.Now()); err != nil {
 					return err
 				} else if !silenced {
-					deliveries = append(deliveries, delivery{to: to.subscription, message: message, bulk: len(subscribers) > bulkThreshold})
+					deliveries = append(deliveries, delivery{to: to.subscription, message: message, read: to.read, bulk: len(subscribers) > bulkThreshold})
 				}
 			}
 		}

@@ -40,6 +40,7 @@ func (q *queue) add(ctx context.Context, d delivery) bool {
 	waiting, running := q.waiting[d.to.account]
 	if i := slices.IndexFunc(waiting, func(w delivery) bool { return w.to.device == d.to.device && w.message.Space == d.message.Space }); i >= 0 {
 		if supersedes(d.message, waiting[i].message) {
+			d.collapsible = d.collapsible && waiting[i].collapsible
 			waiting[i] = d
 		}
 		return true

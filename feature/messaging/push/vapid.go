@@ -1,19 +1,25 @@
 package push
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/sha256"
+	"encoding/asn1"
 	"encoding/base64"
 	"encoding/json"
+	"math/big"
 	"net/url"
 	"strings"
 	"time"
 )
 
-// tokenLifetime is half of what RFC 8292 §2 allows, which tolerates a wrong clock in both directions.
-const tokenLifetime = 12 * time.Hour
+const (
+	// tokenLifetime is half of what RFC 8292 §2 allows, which tolerates a wrong clock in both directions.
+	tokenLifetime = 12 * time.Hour
+	// tokenPeriod is how long a token is reused. Apple asks for at most one new token an hour.
+	tokenPeriod = 2 * time.Hour
+)
 
 var encodeBase64 = base64.RawURLEncoding.EncodeToString
 
@@ -38,22 +44,27 @@ func deriveVAPID(secret [32]byte, contact string) (vapid, error) {
 	return vapid{key, encodeBase64(publicKey), contact}, err
 }
 
-// authorize returns the Authorization header of a request to an endpoint.
+// authorize returns the Authorization header of a request to an endpoint. The signature is
+// deterministic (RFC 6979), so all nodes send a push service the same token during a period.
 func (v vapid) authorize(endpoint *url.URL, now time.Time) (string, error) {
 	claims, err := json.Marshal(struct {
 		Audience string `json:"aud"`
 		Expires  int64  `json:"exp"`
 		Subject  string `json:"sub,omitempty"`
-	}{"https://" + strings.TrimSuffix(strings.ToLower(endpoint.Host), ":443"), now.Add(tokenLifetime).Unix(), v.contact})
+	}{"https://" + strings.TrimSuffix(strings.ToLower(endpoint.Host), ":443"), now.Truncate(tokenPeriod).Add(tokenLifetime).Unix(), v.contact})
 	if err != nil {
 		return "", err
 	}
 	signed := encodeBase64([]byte(`{"typ":"JWT","alg":"ES256"}`)) + "." + encodeBase64(claims)
 	digest := sha256.Sum256([]byte(signed))
-	r, s, err := ecdsa.Sign(rand.Reader, v.key, digest[:])
+	der, err := v.key.Sign(nil, digest[:], crypto.SHA256)
 	if err != nil {
 		return "", err
 	}
-	signature := append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...)
+	var parsed struct{ R, S *big.Int }
+	if _, err := asn1.Unmarshal(der, &parsed); err != nil {
+		return "", err
+	}
+	signature := append(parsed.R.FillBytes(make([]byte, 32)), parsed.S.FillBytes(make([]byte, 32))...)
 	return "vapid t=" + signed + "." + encodeBase64(signature) + ", k=" + v.publicKey, nil
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { chromium, Server, until } from '../lab/index.ts'
 import { Device } from './messaging.mjs'
-import { keys, pushSettings, receive, replacePushService, requests, serviceOrigin, subscribe } from './pushservice.mjs'
+import { keys, pushSettings, receive, replacePushService, requests, serviceOrigin, subscribe, throttled } from './pushservice.mjs'
 
 const server = new Server(`[messaging]\n${pushSettings}`)
 let browser
@@ -70,13 +70,20 @@ test('a message reaches the service worker of a user who is away, until the devi
     assert.deepEqual(await until('the notification', async () => (await listNotifications()).find((shown) => shown.path === target)), { title, body: '', path: target })
   }
 
-  // A call is pushed in place of its card, and its outcome replaces the notification.
+  // Further messages use up the push service's allowance.
+  let last = sequence
+  for (; throttled.length === 0; requests.length = 0) {
+    await alice.send(`Message ${++last}`)
+    await until('a push message', () => requests.length + throttled.length > 0)
+  }
+
+  // A call is still pushed, in place of its card, and its outcome replaces the notification.
   for (const [action, ttl, call, title] of [['start-meeting', '45', 'ringing', '着信があります'], ['leave', '86400', 'missed', '不在着信']]) {
     await alice.click(action)
     const { plaintext: data } = await receive(serverKey, ttl)
-    assert.deepEqual(JSON.parse(data), { space, sequence: sequence + 1, call })
+    assert.deepEqual(JSON.parse(data), { space, sequence: last + 1, call })
     await deliver(data)
-    const listTitles = async () => (await listNotifications()).filter((shown) => shown.path.endsWith(`=${sequence + 1}`)).map((shown) => shown.title)
+    const listTitles = async () => (await listNotifications()).filter((shown) => shown.path.endsWith(`=${last + 1}`)).map((shown) => shown.title)
     await until(`the call is shown as ${call}`, async () => String(await listTitles()) === title)
   }
 

@@ -1,4 +1,5 @@
 // A push service on loopback. It verifies the VAPID token with Node's crypto, and decrypts with http_ece.
+// Like Google's, it delivers a device 20 messages with a topic, and then one in three minutes.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createECDH, randomBytes, verify } from 'node:crypto'
@@ -17,8 +18,22 @@ execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramg
   '-keyout', keyFile, '-out', certificateFile], { stdio: 'ignore' })
 
 export const requests = []
+/** The requests that were accepted beyond the allowance. They are never delivered. */
+export const throttled = []
+const allowances = new Map()
+
+function takeAllowance(path) {
+  const [burst, refillMs, now] = [20, 180_000, Date.now()]
+  const { tokens, at } = allowances.get(path) ?? { tokens: burst, at: now }
+  const available = Math.min(burst, tokens + (now - at) / refillMs)
+  allowances.set(path, { tokens: available >= 1 ? available - 1 : available, at: now })
+  return available >= 1
+}
+
 const service = createServer({ key: readFileSync(keyFile), cert: readFileSync(certificateFile) }, async (request, response) => {
-  requests.push({ path: request.url, headers: request.headers, body: Buffer.concat(await request.toArray()) })
+  const message = { path: request.url, headers: request.headers, body: Buffer.concat(await request.toArray()) }
+  const list = request.headers.topic === undefined || takeAllowance(request.url) ? requests : throttled
+  list.push(message)
   response.writeHead(201).end()
 }).listen(0, '127.0.0.1').unref()
 await once(service, 'listening')
@@ -56,6 +71,6 @@ export async function receive(serverKey, ttl = '86400') {
   assert.deepEqual([aud, sub, headers['content-encoding'], headers.ttl], [serviceOrigin, 'mailto:ops@example.org', 'aes128gcm', ttl])
   assert.ok(exp > Date.now() / 1000 && exp < Date.now() / 1000 + 86400)
   assert.equal(headers.urgency, 'high')
-  assert.match(headers.topic, /^[\w-]{32}$/)
+  if (headers.topic !== undefined) assert.match(headers.topic, /^[\w-]{32}$/)
   return { path, plaintext: String(ece.decrypt(body, { version: 'aes128gcm', privateKey: userAgentKey, authSecret: keys.auth })) }
 }

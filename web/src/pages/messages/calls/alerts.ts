@@ -93,7 +93,7 @@ async function notifyOfTelephoneCall({ incoming, history }: Line, ended: AbortSi
 
 /** Resolves to a function that closes the notification. */
 async function showNotification({ spaceId, sequence }: Pick<Call, 'spaceId' | 'sequence'>, title: string, manner: NotificationOptions): Promise<() => Promise<void>> {
-  const options = { ...manner, tag: tagCall(spaceId), data: { path: spaceId ? pathOfSpace(spaceId, 0, sequence) : '/calls', sequence } };
+  const options = { ...manner, tag: tagCall(spaceId), data: { path: spaceId ? pathOfSpace(spaceId, 0, sequence) : '/calls', sequence, shownAt: Date.now() } };
   const registration = await findRegistration();
   if (!registration?.active) {
     const shown = Object.assign(new Notification(title, options), { onclick: () => focus() });

@@ -1,21 +1,38 @@
-import { expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import texts from '../../../ui/text/en/push.json';
 import { showCallNotification } from './pushnotification';
 
 const data = { path: '/messages', sequence: 7 };
 
+afterEach(() => void vi.useRealTimers());
+
 /** Returns the notification that remains after the push messages. */
-async function pushStates(states: string[], shown: object[] = []): Promise<object | undefined> {
+async function pushStates(states: string[], shown: object[] = [], sequence = data.sequence): Promise<object | undefined> {
   const registration = {
     getNotifications: async () => shown,
     showNotification: async (title: string, options: object) => { shown[0] = { title, ...options }; },
   } as unknown as ServiceWorkerRegistration;
-  for (const state of states) await showCallNotification(registration, { space: 'space', state, data }, 'en', texts);
+  for (const state of states) await showCallNotification(registration, { space: 'space', state, data: { ...data, sequence } }, 'en', texts);
   return shown[0];
 }
 
 test('a call rings although an earlier one had its sequence number', async () => {
-  expect(await pushStates(['ringing', 'declined', 'ringing'])).toMatchObject({ title: texts.call, renotify: true });
+  const shown: object[] = [];
+  await pushStates(['ringing', 'declined'], shown);
+  vi.setSystemTime(Date.now() + 5 * 60_000);
+  expect(await pushStates(['ringing'], shown)).toMatchObject({ title: texts.call, renotify: true });
+});
+
+test('a ring that arrives after its outcome is ignored', async () => {
+  const shown: object[] = [];
+  expect(await pushStates(['missed', 'ringing'], shown)).toMatchObject({ title: texts.callMissed, silent: true });
+  expect(await pushStates(['ringing'], shown, data.sequence + 1)).toMatchObject({ title: texts.call, renotify: true });
+});
+
+test('the late outcome of an earlier call does not end a ring', async () => {
+  const shown: object[] = [];
+  await pushStates(['ringing'], shown, data.sequence + 1);
+  expect(await pushStates(['missed'], shown)).toMatchObject({ title: texts.call, requireInteraction: true });
 });
 
 test('a call that a page has announced does not ring twice', async () => {

@@ -12,17 +12,39 @@ interface CallPush {
   readonly data: { readonly path: string; readonly sequence: number };
 }
 
+/** The `data` of a call's notification. `shownAt` is in milliseconds since 1970. */
+type CallData = CallPush['data'] & { readonly shownAt?: number };
+
+/**
+ * Push messages can overtake each other by up to the lifetime of a ring. An older notification says
+ * nothing about the order, because a restored appliance may reuse sequence numbers.
+ */
+const reorderWindowMs = 60_000;
+
+/** Reports whether a notification is of a later call, or is the outcome of the call that would ring. */
+function supersedes(shown: Notification, { state, data }: CallPush): boolean {
+  const { sequence = 0, shownAt = 0 } = (shown.data ?? {}) as Partial<CallData>;
+  if (Math.abs(Date.now() - shownAt) > reorderWindowMs) return false;
+  return sequence > data.sequence || (sequence === data.sequence && state === 'ringing' && shown.silent === true);
+}
+
 /** Browsers require a notification for every push message, so an answer replaces the ring with a silent one. */
-export async function showCallNotification(registration: ServiceWorkerRegistration, { space, state, data }: CallPush, lang: string, texts: typeof english): Promise<void> {
-  const options = { tag: tagCall(space), data, lang };
+export async function showCallNotification(registration: ServiceWorkerRegistration, push: CallPush, lang: string, texts: typeof english): Promise<void> {
+  const { state, data } = push;
+  const options = { tag: tagCall(push.space), data: { ...data, shownAt: Date.now() } satisfies CallData, lang };
+  const current = await registration.getNotifications({ tag: options.tag });
+  const later = current.find((shown) => supersedes(shown, push));
+  if (later) {
+    const { title, body, silent, requireInteraction } = later;
+    return replaceNotification(registration, title, { ...options, data: later.data, body, silent, requireInteraction });
+  }
   if (state !== 'ringing') {
     const title = state === 'missed' ? texts.callMissed : state === 'declined' ? texts.callDeclined : texts.callAnswered;
     return replaceNotification(registration, title, { ...options, silent: true });
   }
   // An open page may have announced the call, with the caller's name. A silent notification is
-  // the outcome of an earlier call, whose sequence number a restored appliance may reuse.
-  const announced = (await registration.getNotifications(options))
-    .find((shown) => !shown.silent && (shown.data as CallPush['data'] | null)?.sequence === data.sequence);
+  // the outcome of an earlier call.
+  const announced = current.find((shown) => !shown.silent && (shown.data as CallData | null)?.sequence === data.sequence);
   const ringing = { ...options, requireInteraction: true, renotify: !announced, vibrate: [600, 300, 600, 300, 600] };
   await replaceNotification(registration, announced?.title ?? texts.call, ringing);
 }
