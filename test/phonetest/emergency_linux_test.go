@@ -1,6 +1,9 @@
 package phonetest
 
 import (
+	"fmt"
+	"io"
+	"net/http"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,10 +29,10 @@ func TestEmergencyCallPassesStalledTrunk(t *testing.T) {
 	c.checkAudio(caller, carrier.AwaitCall().Respond(200))
 }
 
-// C13: an overloaded gateway connects an emergency call.
+// C13: an overloaded gateway connects an emergency call, and gives its audio precedence.
 func TestEmergencyCallDuringOverload(t *testing.T) {
-	c := startCompany(t)
-	gateway := c.AddGateway(t, "")
+	c, monitor := startCompany(t), fmt.Sprintf("127.0.0.1:%d", siptest.FreePort(t))
+	gateway := c.AddGateway(t, fmt.Sprintf("metrics_listen = %q\n", monitor))
 	c.SIP = gateway.SIP
 	carrier, lobby := c.addCarrier(), c.addPhone("lobby", "")
 	c.ctl("sip calling set emergencyTrunks=carrier emergencyCallback="+dialInNumber, ".")
@@ -47,6 +50,11 @@ func TestEmergencyCallDuringOverload(t *testing.T) {
 		return isRefused()
 	})
 	c.checkAudio(caller, callee)
+	response := must.Get(http.Get("http://" + monitor + "/metrics"))(t)
+	defer response.Body.Close()
+	if !strings.Contains(string(must.Get(io.ReadAll(response.Body))(t)), "\nsotto_sip_rtp_emergency_legs 2\n") {
+		t.Error("the two legs of the emergency call are not the only ones with precedence")
+	}
 }
 
 // C13: an emergency call is placed without the gateway's database, and outlasts the outage.

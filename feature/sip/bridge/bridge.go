@@ -15,6 +15,7 @@
 //   - Only speech is encoded, and that of at most three callers of a group. Each sends with its own
 //     key, on its own track, with audio levels (RFC 6464).
 //   - The departure of a caller does not interrupt the audio of the others.
+//   - [Hub.AdjustTalkers] limits the newest groups first, and never a group with an emergency call.
 package bridge
 
 import (
@@ -43,6 +44,8 @@ type Bridge struct {
 	sampleRate int
 	muted      atomic.Bool
 
+	isEmergency func() bool
+
 	mu       sync.Mutex // taken before the locks of the hub and the group
 	closed   bool
 	detector speechDetector
@@ -52,12 +55,12 @@ type Bridge struct {
 }
 
 // Attach starts a bridge at a sample rate of 8000 or 16000 Hz. Events, mute requests and closing the
-// client remain the application's job.
-func (h *Hub) Attach(port *audioport.Port, sampleRate int) (*Bridge, error) {
+// client remain the application's job. isEmergency is called during frames, and must not block.
+func (h *Hub) Attach(port *audioport.Port, sampleRate int, isEmergency func() bool) (*Bridge, error) {
 	if sampleRate != codec.Narrowband && sampleRate != codec.Wideband {
 		return nil, fmt.Errorf("bridge: unsupported sample rate %d Hz", sampleRate)
 	}
-	return &Bridge{hub: h, port: port, sampleRate: sampleRate}, nil
+	return &Bridge{hub: h, port: port, sampleRate: sampleRate, isEmergency: isEmergency}, nil
 }
 
 // ProcessFrame publishes in, and overwrites out with the mix of the other participants over comfort

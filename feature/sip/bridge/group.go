@@ -3,6 +3,7 @@ package bridge
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sotto-edge/sotto/client/audioport"
@@ -73,6 +74,7 @@ type group struct {
 	hub            *Hub
 	key            groupKey
 	keepalivePhase int64
+	barredTalkers  atomic.Int32 // by the hub's talkerLimit
 
 	mu       sync.Mutex
 	members  []*member
@@ -123,6 +125,15 @@ func (g *group) startTick(tick int64) {
 	g.mixer.startTick(tick)
 	g.downlink.addInputs(&g.mixer)
 	g.talkers.addInputs(&g.mixer, tick)
+	g.talkers.resize(g.countAllowedTalkers())
+}
+
+func (g *group) countAllowedTalkers() int {
+	barred := int(g.barredTalkers.Load())
+	if barred > 0 && slices.ContainsFunc(g.members, func(m *member) bool { return m.bridge.isEmergency() }) {
+		return maxTalkers
+	}
+	return maxTalkers - barred
 }
 
 // selectReceivers takes the best members, and among equals those that already receive.

@@ -61,6 +61,8 @@ type caller struct {
 	queue  []audioport.IncomingFrame
 	sent   []audioport.OutgoingFrame
 
+	emergency bool
+
 	hz, gain float64
 	out      [frameSamples]int16
 }
@@ -68,7 +70,7 @@ type caller struct {
 func (r *room) join(hz float64) *caller {
 	c, port, id := &caller{room: r, keys: []audioport.KeyID{firstKey}, hz: hz, gain: 1}, new(audioport.Port), strconv.Itoa(len(r.callers))
 	port.Store(&audioport.State{Session: c, Room: "room", Participant: id, InGroup: true, Started: true, Signaling: true, Media: true})
-	c.Bridge = must.Get(r.hub.Attach(port, codec.Narrowband))(r.t)
+	c.Bridge = must.Get(r.hub.Attach(port, codec.Narrowband, func() bool { return c.emergency }))(r.t)
 	r.callers = append(r.callers, c)
 	r.addParticipant(id)
 	return c

@@ -1,6 +1,8 @@
 package bridge
 
 import (
+	"slices"
+
 	"github.com/sotto-edge/sotto/client/audioport"
 	"github.com/sotto-edge/sotto/internal/media/codec"
 )
@@ -37,11 +39,18 @@ type talker struct {
 	input    input
 }
 
-// talkers are the loudest callers of a group. Elements may be nil.
-type talkers [maxTalkers]*talker
+// talkers are the loudest callers of a group. Its length is the number allowed, and elements may be nil.
+type talkers []*talker
+
+func (ts *talkers) resize(allowed int) {
+	*ts = slices.Delete(*ts, min(allowed, len(*ts)), len(*ts))
+	for len(*ts) < allowed {
+		*ts = append(*ts, nil)
+	}
+}
 
 // publishFrame encodes and sends a caller's frame if the caller is a talker or becomes one.
-func (ts *talkers) publishFrame(m *member, heard activity, pcm []int16, tick int64) (err error) {
+func (ts talkers) publishFrame(m *member, heard activity, pcm []int16, tick int64) (err error) {
 	frame := audioport.OutgoingFrame{
 		Data: silentOpusFrame, Level: codec.SilentLevel, Timestamp: uint32(tick * opusTimestampsPerTick), Marker: tick != m.sentAt+1,
 	}
@@ -65,7 +74,7 @@ func (m *member) isKeepaliveDue(tick int64) bool {
 }
 
 // selectTalker returns nil unless the caller's frame is to be heard.
-func (ts *talkers) selectTalker(m *member, heard activity, tick int64) *talker {
+func (ts talkers) selectTalker(m *member, heard activity, tick int64) *talker {
 	var t *talker
 	for _, other := range ts {
 		if other != nil && other.member == m {
@@ -94,7 +103,7 @@ func (ts *talkers) selectTalker(m *member, heard activity, tick int64) *talker {
 }
 
 // findVacancy returns the index at which a caller that starts to speak becomes a talker, or -1.
-func (ts *talkers) findVacancy(loudness float32, tick int64) int {
+func (ts talkers) findVacancy(loudness float32, tick int64) int {
 	idlest, quietest := 0, 0
 	for i, t := range ts {
 		if t == nil {
@@ -108,6 +117,8 @@ func (ts *talkers) findVacancy(loudness float32, tick int64) int {
 		}
 	}
 	switch {
+	case len(ts) == 0:
+		return -1
 	case tick-ts[idlest].spokeAt > yieldTicks:
 		return idlest
 	case loudness >= overtakeRatio*ts[quietest].loudness:
@@ -117,7 +128,7 @@ func (ts *talkers) findVacancy(loudness float32, tick int64) int {
 }
 
 // addInputs adds the frames of the previous tick to the mix.
-func (ts *talkers) addInputs(m *mixer, tick int64) {
+func (ts talkers) addInputs(m *mixer, tick int64) {
 	for i, t := range ts {
 		switch {
 		case t == nil:

@@ -14,7 +14,14 @@ func (g *Gateway) IsOverloaded() bool { return g.engine.IsOverloaded() }
 // startFrame runs at the start of each tick of the audio clock.
 func (g *Gateway) startFrame(tick int64) {
 	g.hub.SetEconomy(g.engine.NeedsEconomy())
+	g.hub.AdjustTalkers(g.engine.Headroom())
 	g.hub.Advance(tick)
+}
+
+// isEmergency reports whether the call is a leg of an emergency call, or is connected to one.
+func (c *call) isEmergency() bool {
+	partner := c.pair.partner.Load()
+	return c.emergency.Load() || partner != nil && partner.emergency.Load()
 }
 
 // SharedStream implements rtpleg.SharingProcessor.

@@ -103,6 +103,8 @@ type call struct {
 	player *prompt.Player // set once the sample rate is known
 	bridge atomic.Pointer[bridge.Bridge]
 	held   atomic.Bool
+	// emergency gives the call's audio precedence; see callTable.addEmergency.
+	emergency atomic.Bool
 	// transferring is set from the start of a transfer, and cleared if it fails.
 	transferring atomic.Bool
 	changed      atomic.Bool // since the last checkpoint
@@ -147,6 +149,7 @@ func (g *Gateway) newCallFromRecord(record store.CDR) *call {
 		keys: make(chan byte, queuedKeys), state: stateDialing, record: record,
 	}
 	c.line.toneKeys = make(chan byte, queuedKeys)
+	c.emergency.Store(record.Emergency) // of a resumed call
 	c.pair.initialize(c)
 	c.ctx, c.end = context.WithCancelCause(context.Background())
 	return c

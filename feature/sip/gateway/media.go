@@ -58,7 +58,7 @@ func (c *call) openMediaSession(peer ua.Peer, offering bool, resume *rtpleg.Stat
 	g, addr := c.g, peer.Addr.Addr().Unmap()
 	cfg := rtpleg.Config{
 		Peer: addr, LocalAddr: peer.Local, PublicAddr: g.cfg.Network.publicAddressFor(addr), Codecs: g.codecs,
-		SecureSignaling: peer.Transport == ua.TLS, MediaTimeout: g.cfg.MediaTimeout, Resume: resume,
+		SecureSignaling: peer.Transport == ua.TLS, MediaTimeout: g.cfg.MediaTimeout, Resume: resume, IsEmergency: c.isEmergency,
 	}
 	if !c.pair.personal.Load() && !c.party.gateway {
 		cfg.Video = c.party.selectVideoPolicy(g.cfg.Store.Snapshot(), c.describe().Direction == store.Outbound)

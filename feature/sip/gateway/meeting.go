@@ -90,7 +90,7 @@ func attendSession(c *call, ticket phonelink.Ticket, replacing bool) (end *endin
 		}
 	}()
 	var err error
-	if a.audio, err = c.g.hub.Attach(a.port, c.media.SampleRate()); err != nil {
+	if a.audio, err = c.g.hub.Attach(a.port, c.media.SampleRate(), c.isEmergency); err != nil {
 		return c.explainRefusal(err)
 	}
 	defer a.audio.Close()

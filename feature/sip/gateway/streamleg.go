@@ -63,7 +63,7 @@ func (l *streamLeg) carryCall(in io.Closer) *ending {
 	l.tasks.Go(func() { l.end(l.readMessages()) })
 	frames := make(chan audiostream.Frame, queuedStreamFrames)
 	var fromClient, toClient audiostream.Frame
-	defer l.g.engine.AddTask(func() {
+	defer l.g.engine.AddTask(l.isEmergency, func() {
 		fromClient, toClient = l.heard.TakeFrame(), audiostream.Frame{}
 		l.pair.exchangeFrame(fromClient[:], toClient[:])
 		select {

@@ -73,13 +73,14 @@ func (t *callTable) add(c *call, source netip.Addr) error {
 	return nil
 }
 
-// addEmergency admits a call whatever the limits and the load.
+// addEmergency admits a call whatever the limits and the load, and gives its audio precedence.
 func (t *callTable) addEmergency(c *call) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
 		return errStopping
 	}
+	c.emergency.Store(true)
 	t.insert(c, "")
 	return nil
 }

@@ -195,7 +195,7 @@ func (l *webLeg) attendRoom() *ending {
 	port, err := l.joinRoom(ctx, lobby)
 	var audio *bridge.Bridge
 	if err == nil {
-		audio, err = l.g.hub.Attach(port, codec.Wideband)
+		audio, err = l.g.hub.Attach(port, codec.Wideband, l.isEmergency)
 	}
 	if err != nil {
 		l.log.Info("sip: web client not reached", "error", err)
@@ -203,7 +203,7 @@ func (l *webLeg) attendRoom() *ending {
 	}
 	defer audio.Close()
 	var toClient, fromClient [codec.Wideband / codec.FramesPerSecond]int16
-	defer l.g.engine.AddTask(func() {
+	defer l.g.engine.AddTask(l.isEmergency, func() {
 		audio.ProcessFrame(toClient[:], fromClient[:])
 		clear(toClient[:])
 		l.pair.exchangeFrame(fromClient[:], toClient[:])

@@ -31,6 +31,7 @@ type worker struct {
 
 // clock runs every leg once per tick: it reads the leg's sockets, calls its processor and sends its
 // packet. A tick is complete before the next begins, so processors can exchange audio without buffers.
+// Emergency calls run first, and the others cannot put the clock behind while one is in progress.
 type clock struct {
 	legs     atomic.Pointer[[]*Leg] // replaced under Engine.mu
 	tasks    taskSet
@@ -40,9 +41,9 @@ type clock struct {
 	setups   *setupPacer
 	counters *engineCounters
 
-	workers []worker // one per CPU
-	helpers sync.WaitGroup
-	taken   atomic.Int64 // legs of this tick
+	workers  []worker // one per CPU
+	helpers  sync.WaitGroup
+	schedule schedule
 }
 
 func newClock(onTick func(int64), counters *engineCounters) *clock {
@@ -82,6 +83,7 @@ func (c *clock) run(stop <-chan struct{}) {
 		for len(c.loadLegs())+len(c.tasks.load()) == 0 {
 			c.load.reset()
 			c.setups.full.Store(false)
+			c.counters.emergencies.Store(0)
 			select {
 			case <-stop:
 				return
@@ -103,35 +105,61 @@ func (c *clock) run(stop <-chan struct{}) {
 			now += skipped
 		}
 		cpuBefore := readThreadCPUTime()
-		c.runTick(now)
+		complete := c.runTick(now, findDeadline(start.Add(time.Duration(now)*codec.FrameDuration), start.Add(began)))
 		ended := time.Since(start)
-		c.load.recordTick(behind, ended-began, readThreadCPUTime()-cpuBefore)
+		if complete {
+			c.load.recordTick(behind, ended-began, readThreadCPUTime()-cpuBefore)
+		} else {
+			c.load.recordIncompleteTick()
+		}
 		c.setups.addSpareTime((time.Duration(now+1)*codec.FrameDuration - ended) * time.Duration(len(c.workers)))
 	}
 }
 
-func (c *clock) runTick(now tick) {
+// runTick reports whether all jobs ran. The deadline applies only during an emergency call.
+func (c *clock) runTick(now tick, deadline time.Time) (complete bool) {
 	if c.onTick != nil {
 		c.onTick(int64(now))
 	}
-	c.runTasks()
-	legs := c.loadLegs()
-	c.taken.Store(0)
-	for i := range max(0, min(len(c.workers), len(legs)/batchLegs)-1) {
-		c.helpers.Go(func() { c.runLegs(&c.workers[i+1], legs, now) })
+	s := &c.schedule
+	defer s.reset()
+	for _, t := range c.tasks.load() {
+		s.addJob(t)
 	}
-	c.runLegs(&c.workers[0], legs, now)
+	for _, l := range c.loadLegs() {
+		s.addJob(l)
+	}
+	if c.counters.emergencies.Store(int64(len(s.emergency))); len(s.emergency) == 0 {
+		deadline = time.Time{}
+	}
+	omitted := c.counters.omitted.Load()
+	c.runJobs(s.emergency, now, time.Time{})
+	c.runJobs(s.ordinary, now, deadline)
+	return c.counters.omitted.Load() == omitted
+}
+
+// runJobs shares jobs among the workers. It starts none after the deadline, unless that is zero.
+func (c *clock) runJobs(jobs []job, now tick, deadline time.Time) {
+	c.schedule.taken.Store(0)
+	for i := range max(0, min(len(c.workers), len(jobs)/batchLegs)-1) {
+		c.helpers.Go(func() { c.runBatches(&c.workers[i+1], jobs, now, deadline) })
+	}
+	c.runBatches(&c.workers[0], jobs, now, deadline)
 	c.helpers.Wait()
 }
 
-func (c *clock) runLegs(w *worker, legs []*Leg, now tick) {
+func (c *clock) runBatches(w *worker, jobs []job, now tick, deadline time.Time) {
 	for {
-		end := int(c.taken.Add(batchLegs))
-		if end-batchLegs >= len(legs) {
+		end := int(c.schedule.taken.Add(batchLegs))
+		if end-batchLegs >= len(jobs) {
 			return
 		}
-		for _, l := range legs[end-batchLegs : min(end, len(legs))] {
-			l.runTick(w, now)
+		for _, j := range jobs[end-batchLegs : min(end, len(jobs))] {
+			if deadline.IsZero() || time.Until(deadline) > 0 {
+				j.runTick(w, now)
+			} else {
+				c.counters.omitted.Add(1)
+			}
 		}
 		c.counters.sendErrors.Add(uint64(w.sends.flush()))
 	}

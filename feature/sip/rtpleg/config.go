@@ -5,7 +5,8 @@
 // exchanges 20 ms frames of mono PCM with a [Processor]. A call with video also has a [Video].
 //
 // Guarantees:
-//   - A negotiated leg sends RTP every 20 ms, also in silence, unless it is on hold or suspended.
+//   - A negotiated leg sends RTP every 20 ms, also in silence, unless it is on hold or suspended, or
+//     an emergency call needs the CPU time.
 //   - Media is accepted only from the hosts in the SDP and in [Config].
 //   - A leg's sample rate never changes, even if its codec does.
 //   - An offer that is refused leaves the session as it was.
@@ -82,6 +83,9 @@ type Config struct {
 	MediaTimeout time.Duration
 	// Video takes a second pair of ports once it is used. It must be encrypted if the audio is.
 	Video VideoPolicy
+	// IsEmergency, if set, is called in each tick and must not block. While it reports true, the leg runs
+	// first, and other legs lose frames so that it loses none.
+	IsEmergency func() bool
 
 	// Resume, if set, continues the SDP session of another leg: call Offer, and send a re-INVITE.
 	Resume *State

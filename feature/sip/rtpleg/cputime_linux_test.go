@@ -19,13 +19,13 @@ func TestClockCountsCostlyTicks(t *testing.T) {
 	} {
 		ticks := 0
 		clock, stop := newClock(nil, new(engineCounters)), make(chan struct{})
-		task := func() {
+		run := func() {
 			c.work()
 			if ticks++; ticks == costlyLimit {
 				close(stop)
 			}
 		}
-		clock.tasks.list.Store(&[]*func(){&task})
+		clock.tasks.list.Store(&[]*task{{run: run, emergency: func() bool { return false }}})
 		clock.run(stop)
 		clock.close()
 		if got := clock.load.cautionEndsAt > 0; got != c.costly {

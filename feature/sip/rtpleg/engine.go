@@ -35,11 +35,15 @@ type Counters struct {
 	SendErrors      uint64 `metric:"send_errors_total" help:"RTP packets that could not be encoded or sent."`
 	PortsExhausted  uint64 `metric:"ports_exhausted_total" help:"Calls refused because no RTP port was free."`
 	LateTicks       uint64 `metric:"late_ticks_total" help:"Ticks of the 20 ms audio clock that started more than 20 ms late. A steady rise means overload."`
+	EmergencyLegs   int    `metric:"emergency_legs" help:"Legs of emergency calls, whose audio is processed first."`
+	FramesOmitted   uint64 `metric:"frames_omitted_total" help:"Audio frames of other calls that were left out so that an emergency call kept its audio."`
 }
 
 // engineCounters is the live form of Counters.
 type engineCounters struct {
-	sent, received, rejected, sendErrors, portsExhausted, lateTicks atomic.Uint64
+	sent, received, rejected, sendErrors, portsExhausted, lateTicks, omitted atomic.Uint64
+
+	emergencies atomic.Int64 // jobs of the last tick
 }
 
 // Engine owns the port range and the 20 ms clock that drives all legs. It is safe for concurrent use.
@@ -90,6 +94,7 @@ func (e *Engine) Counters() Counters {
 	return Counters{
 		Legs: len(e.legs), PacketsSent: c.sent.Load(), PacketsReceived: c.received.Load(), PacketsRejected: c.rejected.Load(),
 		SendErrors: c.sendErrors.Load(), PortsExhausted: c.portsExhausted.Load(), LateTicks: c.lateTicks.Load(),
+		EmergencyLegs: int(c.emergencies.Load()), FramesOmitted: c.omitted.Load(),
 	}
 }
 
@@ -101,6 +106,10 @@ func (e *Engine) IsOverloaded() bool {
 // NeedsEconomy reports whether the existing calls would lose audio unless their processors save CPU
 // time. The engine is then also overloaded.
 func (e *Engine) NeedsEconomy() bool { return e.clock.load.economy.Load() }
+
+// Headroom is negative if the last tick did not fit even with economy, so that the processors must
+// leave work out. It is positive if they may take some of that back, and otherwise zero.
+func (e *Engine) Headroom() int { return int(e.clock.load.headroom.Load()) }
 
 // BeginSetup waits until the clock has CPU time to spare for a call's handshakes. The call must
 // have a leg, or the clock may not be running. Call finish, at least once, when they have ended.

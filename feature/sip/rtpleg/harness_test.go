@@ -39,7 +39,7 @@ func newRig(t testing.TB) *rig {
 func (r *rig) advance(ticks int) {
 	for range ticks {
 		r.now++
-		r.engine.clock.runTick(r.now)
+		r.engine.clock.runTick(r.now, time.Time{})
 	}
 }
 

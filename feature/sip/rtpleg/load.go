@@ -34,6 +34,11 @@ const (
 	economyTicks       = 30 * ticksPerSecond
 	lightTick          = codec.FrameDuration / 4
 
+	// In economy, a full tick that starts limitBacklog ticks behind leaves no headroom. A punctual tick
+	// that is not long has some.
+	fullTick     = codec.FrameDuration * 95 / 100
+	limitBacklog = 6
+
 	// recoveryTicks is how long all counts must stay below their limits to end the overload.
 	recoveryTicks = 2 * ticksPerSecond
 )
@@ -41,6 +46,7 @@ const (
 // loadMonitor decides whether the clock can take more calls, and whether the existing ones must save CPU time.
 type loadMonitor struct {
 	overloaded, economy atomic.Bool
+	headroom            atomic.Int32 // see Engine.Headroom
 
 	// These belong to the clock's goroutine.
 	ticks, recoversAt, cautionEndsAt, economyEndsAt tick
@@ -65,6 +71,19 @@ func (m *loadMonitor) recordTick(behind tick, took, cpu time.Duration) {
 		m.recoversAt = m.ticks + recoveryTicks
 	}
 	m.overloaded.Store(m.ticks < m.recoversAt)
+	switch {
+	case !economy, behind == 0 && took <= longTick:
+		m.headroom.Store(1)
+	case behind >= limitBacklog && took > fullTick:
+		m.headroom.Store(-1)
+	default:
+		m.headroom.Store(0)
+	}
+}
+
+// recordIncompleteTick takes a tick that left calls out, as the tick that would have run them all.
+func (m *loadMonitor) recordIncompleteTick() {
+	m.recordTick(limitBacklog, codec.FrameDuration, codec.FrameDuration)
 }
 
 // updateEconomy reports whether the next tick must save CPU time. costly counts the recent costly ticks.
@@ -86,6 +105,7 @@ func (m *loadMonitor) reset() {
 	m.costly, m.busy, m.long, m.late, m.stalls = eventWindow{}, eventWindow{}, eventWindow{}, eventWindow{}, eventWindow{}
 	m.overloaded.Store(false)
 	m.economy.Store(false)
+	m.headroom.Store(1)
 }
 
 // eventWindow is a ring that counts the recent ticks with an event.

@@ -6,57 +6,46 @@ import (
 	"sync/atomic"
 )
 
-// taskSet is the work of each tick that belongs to no leg.
+// task is work of each tick that belongs to no leg.
+type task struct {
+	run       func()
+	emergency func() bool
+}
+
+func (t *task) runTick(*worker, tick) { t.run() }
+func (t *task) isEmergency() bool     { return t.emergency() }
+
+// taskSet holds the tasks of a clock.
 type taskSet struct {
-	mu    sync.Mutex // serializes changes
-	list  atomic.Pointer[[]*func()]
-	taken atomic.Int64 // tasks of this tick
+	mu   sync.Mutex // serializes changes
+	list atomic.Pointer[[]*task]
 }
 
 // AddTask runs a function once per tick, like the processor of a leg without RTP. It may run once more
-// after remove has returned.
-func (e *Engine) AddTask(task func()) (remove func()) {
-	tasks := &e.clock.tasks
-	tasks.update(func(list []*func()) []*func() { return append(list, &task) })
+// after remove has returned. isEmergency is as in Config, but must not be nil.
+func (e *Engine) AddTask(isEmergency func() bool, run func()) (remove func()) {
+	tasks, added := &e.clock.tasks, &task{run, isEmergency}
+	tasks.update(func(list []*task) []*task { return append(list, added) })
 	select {
 	case e.clock.changed <- struct{}{}:
 	default:
 	}
 	return func() {
-		tasks.update(func(list []*func()) []*func() {
-			return slices.DeleteFunc(list, func(other *func()) bool { return other == &task })
+		tasks.update(func(list []*task) []*task {
+			return slices.DeleteFunc(list, func(other *task) bool { return other == added })
 		})
 	}
 }
 
-func (s *taskSet) load() []*func() {
+func (s *taskSet) load() []*task {
 	if list := s.list.Load(); list != nil {
 		return *list
 	}
 	return nil
 }
 
-func (s *taskSet) update(change func([]*func()) []*func()) {
+func (s *taskSet) update(change func([]*task) []*task) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.list.Store(new(change(slices.Clone(s.load()))))
-}
-
-// runTasks shares the tasks among the workers.
-func (c *clock) runTasks() {
-	tasks := c.tasks.load()
-	if len(tasks) == 0 {
-		return
-	}
-	c.tasks.taken.Store(0)
-	work := func() {
-		for i := c.tasks.taken.Add(1); int(i) <= len(tasks); i = c.tasks.taken.Add(1) {
-			(*tasks[i-1])()
-		}
-	}
-	for range min(len(c.workers), len(tasks)/batchLegs) - 1 {
-		c.helpers.Go(work)
-	}
-	work()
-	c.helpers.Wait()
 }
