@@ -39,6 +39,8 @@ const (
 	maxSilentBulkChecks = 120 // Dump and Load are not retried
 	// A transaction that has run for longTransaction is expensive to repeat, and waits longer for locks.
 	longTransaction = 2 * time.Second
+	// cancelGrace is how long the statement of a canceled caller may take to finish.
+	cancelGrace = 200 * time.Millisecond
 )
 
 var (
@@ -54,6 +56,8 @@ type attempt struct {
 
 	autocommit bool // its queries need no enclosing transaction
 	isStep     bool // it may run while a Deferral is pending
+
+	caller context.Context // set by deferCancellation
 
 	heartbeat bool   // the commit is counted even if nothing has changed
 	count     string // the statement that counts the commit, or ""
@@ -88,6 +92,35 @@ func (a *attempt) formatBegin(cfg *pgconfig.Config) string {
 		begin, lock = `BEGIN ISOLATION LEVEL READ COMMITTED;`, "5s"
 	}
 	return begin + cfg.FormatLocal(pgconfig.IdleTimeout, idle) + cfg.FormatLocal(pgconfig.LockTimeout, lock)
+}
+
+// deferCancellation returns a context that has the caller's deadline, but is canceled cancelGrace later.
+// Interrupting a statement closes its connection, so a client that keeps disconnecting would make all
+// others wait for new ones. In the grace period, checkCaller keeps further statements from starting.
+func (a *attempt) deferCancellation(caller context.Context) (_ context.Context, stop func()) {
+	if a.kind != readTx && a.kind != writeTx {
+		return caller, func() {}
+	}
+	a.caller = caller
+	ctx, cancel := context.WithCancel(context.WithoutCancel(caller))
+	unwatch := context.AfterFunc(caller, func() { time.AfterFunc(cancelGrace, cancel) })
+	release := func() {}
+	if deadline, ok := caller.Deadline(); ok {
+		ctx, release = context.WithDeadline(ctx, deadline)
+	}
+	return ctx, func() {
+		unwatch()
+		release()
+		cancel()
+	}
+}
+
+// checkCaller returns the error of the caller's context.
+func (a *attempt) checkCaller() error {
+	if a.caller == nil {
+		return nil
+	}
+	return a.caller.Err()
 }
 
 // watch returns the attempt's context, which ends with errNoResponse if the server falls silent. TCP
@@ -170,6 +203,9 @@ func formatLoggedLock() string {
 }
 
 func (s *postgresStatements) exec(ctx context.Context, q Query, args []any) (sql.Result, error) {
+	if err := s.attempt.checkCaller(); err != nil {
+		return nil, err
+	}
 	defer s.attempt.progress.Store(true)
 	result, err := s.tx.ExecContext(ctx, q.numbered, args...)
 	if err == nil && !s.changed && slices.ContainsFunc(changingCommands, func(c string) bool { return strings.HasPrefix(q.text, c) }) {
@@ -184,6 +220,9 @@ func (s *postgresStatements) exec(ctx context.Context, q Query, args []any) (sql
 }
 
 func (s *postgresStatements) query(ctx context.Context, q Query, args []any) (*sql.Rows, error) {
+	if err := s.attempt.checkCaller(); err != nil {
+		return nil, err
+	}
 	defer s.attempt.progress.Store(true)
 	return s.tx.QueryContext(ctx, q.numbered, args...)
 }

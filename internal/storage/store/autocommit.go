@@ -24,6 +24,9 @@ func (autocommitStatements) exec(context.Context, Query, []any) (sql.Result, err
 }
 
 func (s autocommitStatements) query(ctx context.Context, q Query, args []any) (*sql.Rows, error) {
+	if err := s.attempt.checkCaller(); err != nil {
+		return nil, err
+	}
 	defer s.attempt.progress.Store(true)
 	return s.conn.QueryContext(ctx, q.numbered, args...)
 }

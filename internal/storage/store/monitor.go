@@ -10,8 +10,8 @@ import (
 )
 
 // ErrUnavailable means that a Monitor refused or interrupted a call because the database is down,
-// or that it stayed unreachable or locked for Config.Patience. An interrupted write may
-// have been committed.
+// that it stayed unreachable or locked for Config.Patience, or that its disk did not take a write.
+// An interrupted write may have been committed.
 var ErrUnavailable = outage.ErrUnavailable
 
 const (

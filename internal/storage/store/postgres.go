@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -189,6 +190,8 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 		return err
 	}
 	defer func() { _ = conn.Close() }() // returns it to the pool
+	ctx, release := a.deferCancellation(ctx)
+	defer release()
 	ctx, stop := a.watch(ctx, e)
 	defer stop()
 	if err = e.runCheckedTransaction(ctx, conn, a, f); errors.Is(err, errServerChanged) {
@@ -199,6 +202,9 @@ func (e *postgresEngine) transact(ctx context.Context, a *attempt, f func(*Tx) e
 		// A connection to a pooler outlasts the restart that makes its server a standby.
 		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // discards it
 		e.closeIdleConns()
+	}
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && pg.Code == diskFull && !a.kind.isReadOnly() {
+		return unavailableError{err}
 	}
 	if err == nil && (!a.autocommit || a.progress.Load()) { // without a query, nothing was sent
 		e.answeredAt.setNow()
@@ -273,7 +279,7 @@ func (e *postgresEngine) runTransaction(ctx context.Context, conn *sql.Conn, a *
 		}
 		return err
 	}
-	if err := ctx.Err(); err != nil {
+	if err := cmp.Or(a.checkCaller(), ctx.Err()); err != nil {
 		return err
 	}
 	if err := on.requireReplication(ctx); err != nil {
@@ -322,6 +328,7 @@ func (l lost) Unwrap() error { return l.error }
 const (
 	readOnly     = "25006" // read_only_sql_transaction
 	idleTimedOut = "25P03" // idle_in_transaction_session_timeout
+	diskFull     = "53100" // disk_full
 )
 
 // verdict goes by the codes of PostgreSQL, appendix A of its manual.

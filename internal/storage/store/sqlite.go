@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"net/url"
@@ -12,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
 	"github.com/sotto-edge/sotto/internal/system/run"
@@ -28,6 +28,8 @@ type sqliteEngine struct {
 	writer  *sql.DB // of the goroutine; migrations, before it writes
 	group   *run.Group
 	queue   chan *write
+
+	failures sqliteFailures
 
 	// Of the goroutine.
 	conn           *sql.Conn
@@ -95,6 +97,7 @@ func openSQLite(ctx context.Context, s *Store) (*sqliteEngine, error) {
 		return (&url.URL{Scheme: "file", Path: path, RawQuery: q.Encode()}).String()
 	}
 	e := &sqliteEngine{counts: s.counts, rewinds: s.rewinds, queue: make(chan *write), prepared: map[string]*sql.Stmt{}}
+	e.failures.noticed = make(chan struct{}, 1)
 	e.idleCache = defaultCache
 	if s.cfg.SmallCache {
 		e.idleCache = smallCache
@@ -199,6 +202,7 @@ func (e *sqliteEngine) commit(first *write) int {
 	// Statements do not see the context: an interrupted one makes SQLite roll back the whole transaction.
 	ctx := context.Background()
 	if err := e.command(ctx, "BEGIN IMMEDIATE"); err != nil {
+		e.abandon(ctx, nil) // in case an earlier rollback has failed
 		first.ran <- err
 		return 0
 	}
@@ -321,18 +325,24 @@ func (e *sqliteEngine) view(ctx context.Context, f func(*Tx) error) (err error) 
 		}
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.Close()) }()
-	// Not by BeginTx, which would take the writer's lock. The snapshot is that of the first query.
-	if _, err := conn.ExecContext(ctx, "BEGIN DEFERRED"); err != nil {
+	defer func() { err = errors.Join(err, releaseReader(conn)) }()
+	// The driver can report a canceled statement as failed although it has run, so BEGIN gets no context.
+	// It takes no lock: the snapshot is that of the first query.
+	if _, err := conn.ExecContext(context.Background(), "BEGIN DEFERRED"); err != nil {
 		return err
 	}
-	defer func() {
-		_, end := conn.ExecContext(context.WithoutCancel(ctx), "ROLLBACK")
-		err = errors.Join(err, end)
-	}()
 	reader := &sqliteReader{conn: conn, prepared: map[string]*sql.Stmt{}}
 	defer reader.closeStatements()
 	return f(&Tx{ctx: ctx, on: reader, verdict: e.verdict})
+}
+
+// releaseReader returns a connection to the pool if its transaction can be rolled back, and closes it otherwise.
+func releaseReader(conn *sql.Conn) error {
+	if _, err := conn.ExecContext(context.Background(), "ROLLBACK"); err != nil {
+		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // discards it
+		return err
+	}
+	return conn.Close()
 }
 
 // sqliteReader compiles each query once in a read transaction. A list runs the same short queries for
@@ -371,12 +381,8 @@ func (e *sqliteEngine) verdict(err error) verdict {
 	if errors.Is(err, errGroup) {
 		return conflict
 	}
-	var s *sqlite.Error
-	if errors.As(err, &s) {
-		switch s.Code() & 0xff { // the low byte of an extended code is the plain one
-		case sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED:
-			return conflict
-		}
+	if code := getSQLiteCode(err); code == sqlite3.SQLITE_BUSY || code == sqlite3.SQLITE_LOCKED {
+		return conflict
 	}
 	return final
 }
@@ -397,19 +403,28 @@ func (e *sqliteEngine) close() error {
 	return errors.Join(append(errs, e.writer.Close())...)
 }
 
-func (e *sqliteEngine) transact(ctx context.Context, a *attempt, f func(*Tx) error) error {
-	if a.kind.isReadOnly() && a.autocommit {
-		return e.poll(ctx, f)
+func (e *sqliteEngine) transact(ctx context.Context, a *attempt, f func(*Tx) error) (err error) {
+	switch {
+	case !a.kind.isReadOnly():
+		err = e.update(ctx, f)
+	case a.autocommit:
+		err = e.poll(ctx, f)
+	default:
+		err = e.view(ctx, f)
 	}
-	if a.kind.isReadOnly() {
-		return e.view(ctx, f)
+	e.failures.noteError(err)
+	switch code := getSQLiteCode(err); {
+	case code == sqlite3.SQLITE_INTERRUPT && ctx.Err() != nil:
+		return ctx.Err()
+	case (code == sqlite3.SQLITE_FULL || code == sqlite3.SQLITE_IOERR) && !a.kind.isReadOnly():
+		return unavailableError{err}
 	}
-	return e.update(ctx, f)
+	return err
 }
 
 // explainDamage adds the file and the remedy to the error of a damaged database.
 func explainDamage(file string, err error) error {
-	if s, ok := errors.AsType[*sqlite.Error](err); ok && (s.Code()&0xff == sqlite3.SQLITE_NOTADB || s.Code()&0xff == sqlite3.SQLITE_CORRUPT) {
+	if code := getSQLiteCode(err); code == sqlite3.SQLITE_NOTADB || code == sqlite3.SQLITE_CORRUPT {
 		return fmt.Errorf("%s is damaged: %w: stop Sotto and restore a backup, as with `sotto restore --force --kit FILE`", file, err)
 	}
 	return err

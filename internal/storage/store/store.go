@@ -10,6 +10,7 @@
 //   - Transactions are serializable on both engines.
 //   - Conflicts and failovers are retried for a bounded time, and then reported.
 //   - A lost client or server is detected by the other side (docs/reference/storage.md#timeouts).
+//   - However a context ends, no connection stays in a transaction.
 //   - A commit whose outcome cannot be determined returns ErrUnknown, never success.
 //   - A database written by a newer version is not modified.
 //   - With [DetectRewinds], the loss of an acknowledged write is noticed before the database is used again.

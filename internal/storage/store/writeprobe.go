@@ -25,11 +25,12 @@ const (
 
 var deleteKey = own.Query(`DELETE FROM idempotency WHERE scope = ? AND key = ?`)
 
-// WriteProbe checks that PostgreSQL commits writes, also on its synchronous standbys. It has a
-// reserved connection and a row of its own, so a busy pool or a locked row does not fail it.
+// WriteProbe checks that a database commits writes, also on PostgreSQL's synchronous standbys. There it
+// has a reserved connection and a row of its own, so a busy pool or a locked row does not fail it.
 type WriteProbe struct {
-	store    *Store
-	failures atomic.Int64
+	store     *Store
+	failures  atomic.Int64
+	lastError atomic.Pointer[error] // set before failures grows
 
 	mu        sync.Mutex
 	stalls    int             // failures in a row that waited for a standby
@@ -44,25 +45,35 @@ func NewWriteProbe(s *Store) *WriteProbe {
 	return p
 }
 
-// Run probes until the context ends. A local file is not probed.
+// Run probes until the context ends.
 func (p *WriteProbe) Run(ctx context.Context) error {
-	for Remote(p.store.cfg.Database) && p.store.deferral.Wait(ctx) && cadence.Await(ctx, writeProbeInterval) {
+	if file, ok := p.store.engine.(*sqliteEngine); ok {
+		p.watchFile(ctx, file)
+		return nil
+	}
+	for p.store.deferral.Wait(ctx) && cadence.Await(ctx, writeProbeInterval) {
 		began := time.Now()
 		err := p.commitWrite(ctx)
 		waitedAt := p.store.engine.(*postgresEngine).awaitedStandbyAt.Load()
 		p.countStall(err != nil && waitedAt != nil && waitedAt.After(began))
-		switch {
-		case ctx.Err() != nil:
-		case err == nil:
-			if p.failures.Swap(0) >= maxWriteFailures {
-				p.store.cfg.Log.Info("database commits writes again")
-			}
-		case p.failures.Add(1) == maxWriteFailures:
-			p.store.cfg.Log.Warn("database does not commit writes", "err", err)
+		if ctx.Err() == nil {
+			p.recordResult(err)
 		}
 	}
 	<-ctx.Done()
 	return nil
+}
+
+func (p *WriteProbe) recordResult(err error) {
+	if err == nil {
+		if p.failures.Swap(0) >= maxWriteFailures {
+			p.store.cfg.Log.Info("database commits writes again")
+		}
+		return
+	}
+	if p.lastError.Store(&err); p.failures.Add(1) == maxWriteFailures {
+		p.store.cfg.Log.Warn("database does not commit writes", "err", err)
+	}
 }
 
 func (p *WriteProbe) countStall(hasStalled bool) {
@@ -97,14 +108,16 @@ func (p *WriteProbe) commitWrite(ctx context.Context) error {
 	if d := p.store.rewinds.Load(); d != nil {
 		return d.writeHeartbeat(ctx, p.store.engine)
 	}
-	return p.store.engine.transact(ctx, &attempt{kind: probeTx}, func(tx *Tx) error {
-		key := rand.Text()
-		_, err := tx.Exec(keepKey, writeProbeScope, key, []byte{}, []byte{}, 0)
-		if err == nil {
-			_, err = tx.Exec(deleteKey, writeProbeScope, key)
-		}
-		return err
-	})
+	return p.store.engine.transact(ctx, &attempt{kind: probeTx}, writeProbeRow)
+}
+
+func writeProbeRow(tx *Tx) error {
+	key := rand.Text()
+	_, err := tx.Exec(keepKey, writeProbeScope, key, []byte{}, []byte{}, 0)
+	if err == nil {
+		_, err = tx.Exec(deleteKey, writeProbeScope, key)
+	}
+	return err
 }
 
 // Ready returns ErrNotWritable while the probes fail. It does not block.
