@@ -112,6 +112,17 @@ func selectAnswerFormats(audio format, offered []format) []format {
 	return []format{audio, offered[i]}
 }
 
+// mergeReceiveFormats returns the formats that the sender of an answer may use. It should send with the
+// payload types of the offer (RFC 3264 §6.1), but some use their own. Where the two give one type different
+// meanings, the offer's holds unless the answer declines that format.
+func mergeReceiveFormats(offered, answered []format) []format {
+	kept := slices.DeleteFunc(slices.Clone(offered), func(f format) bool {
+		_, isReused := findFormat(answered, f.payloadType)
+		return isReused && !slices.ContainsFunc(answered, func(a format) bool { return a.codec == f.codec && a.clockRate == f.clockRate })
+	})
+	return append(kept, answered...)
+}
+
 // completeFormats returns the given formats, followed by the missing allowed codecs and their
 // telephone events. A payload type in use keeps its meaning (RFC 3264 §8.3.2).
 func completeFormats(formats []format, allowed []codec.Codec) []format {

@@ -204,8 +204,7 @@ func (n *negotiator) evaluateAnswer(answer *description) (*agreement, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotAcceptable, err)
 	}
-	// The peer should send with the payload types of the offer, but some use their own.
-	a.formats = append(slices.Clone(n.pending.formats), a.formats...)
+	a.formats = mergeReceiveFormats(n.pending.formats, a.formats)
 	a.rtcpMux = a.rtcpMux && n.pending.rtcpMux
 	return a, nil
 }

@@ -166,6 +166,33 @@ func TestRefusedAnswers(t *testing.T) {
 	}
 }
 
+func TestAnswerReusesAnOfferedPayloadType(t *testing.T) {
+	for _, c := range []struct {
+		answer []string
+		want   format
+	}{
+		{[]string{"m=audio 9 RTP/AVP 0 111", "a=rtpmap:111 telephone-event/8000"}, format{111, telephoneEvent, 8000}},
+		{[]string{"m=audio 9 RTP/AVP 0 110", "a=rtpmap:110 telephone-event/8000"}, format{110, telephoneEvent, 8000}},
+		{[]string{"m=audio 9 RTP/AVP 101", "a=rtpmap:101 opus/48000/2"}, format{101, codec.Opus, 48000}},
+		// The peer accepts Opus, so it may send it with the offer's type (RFC 3264 §6.1).
+		{[]string{"m=audio 9 RTP/AVP 96 111", "a=rtpmap:96 opus/48000/2", "a=rtpmap:111 telephone-event/48000"}, format{111, codec.Opus, 48000}},
+	} {
+		n := newTestNegotiator(t, Config{})
+		n.createOffer(false)
+		answer, err := parseDescription([]byte(offerLines(c.answer...)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		a, err := n.evaluateAnswer(answer)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := findFormat(a.formats, c.want.payloadType); got != c.want {
+			t.Errorf("%q: received as %v, want %v", c.answer, got, c.want)
+		}
+	}
+}
+
 func TestDestinations(t *testing.T) {
 	for _, c := range []struct{ peer, signaled, want string }{
 		{"198.18.0.1", "198.18.0.2", "198.18.0.2"},
