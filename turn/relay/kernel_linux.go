@@ -16,7 +16,7 @@ import (
 )
 
 // Kernel relays in the kernel, where packets come in from the device. Netfilter does not see what it relays, so it refuses
-// flows that the host's NAT translates.
+// flows that the host's NAT translates. Neither does IPsec, so a flow stays in user space while a policy covers it.
 //
 // It attaches itself to the interfaces that flows' ways lead through, and follows the routing table: a flow whose way is lost goes
 // back to the server until there is one again.
@@ -33,6 +33,7 @@ type Kernel struct {
 	routes     *routes
 	neighbours *neighbours // nil: not by XDP
 	conntrack  conntrack
+	ipsec      ipsecPolicies
 	fallback   Engine // may be nil
 	flows      map[Flow]*placed
 	free       []uint32 // slots given back
@@ -46,7 +47,7 @@ type Kernel struct {
 // placed is a flow that the engine was told of.
 type placed struct {
 	slot     uint32 // first of two: up, down
-	stranded bool   // its way is lost
+	stranded bool   // it has no route, or an IPsec policy covers it
 	hops     [2]hop // that it is handed to
 
 	unverified bool // not yet in the eBPF map; see SetFallback
@@ -78,18 +79,21 @@ func (e *Kernel) open(early bool) (err error) {
 		return err
 	}
 	e.conntrack = openConntrack()
+	if err := e.watchIPsec(); err != nil {
+		return err
+	}
 	if !early {
-		return e.watch(changes, e.moved)
+		return e.watch(unix.NETLINK_ROUTE, changes, e.moved)
 	}
 	if e.neighbours, err = newNeighbours(e.kernel, e.routes, int(e.limit)); err != nil {
 		return err
 	}
-	return errors.Join(e.watch(changes, e.moved), e.watch(unix.RTMGRP_NEIGH, e.met))
+	return errors.Join(e.watch(unix.NETLINK_ROUTE, changes, e.moved), e.watch(unix.NETLINK_ROUTE, unix.RTMGRP_NEIGH, e.met))
 }
 
-// watch has f hear of changes until Close.
-func (e *Kernel) watch(groups uint32, f func([]syscall.NetlinkMessage)) error {
-	w, err := netlink.Subscribe(groups)
+// watch passes the notifications of netlink groups to f until Close.
+func (e *Kernel) watch(protocol int, groups uint32, f func([]syscall.NetlinkMessage)) error {
+	w, err := netlink.SubscribeProtocol(protocol, groups)
 	if err != nil {
 		return err
 	}
@@ -130,8 +134,8 @@ func (e *Kernel) Add(f Flow) error {
 		return err
 	}
 	p := &placed{slot: slot, unverified: nat != nil}
-	if err := e.place(f, p); errors.Is(err, unix.ENETUNREACH) {
-		// A replay follows an address at once, and its routes may come later. A change of them places the flow.
+	if err := e.place(f, p); errors.Is(err, unix.ENETUNREACH) || errors.Is(err, errIPsec) {
+		// A replay follows an address at once, and its routes may come later. A change of routes or policies places the flow.
 		p.stranded = true
 		e.stats.Losses++
 	} else if err != nil {
@@ -187,8 +191,15 @@ func (e *Kernel) Engine() string {
 	return "tcx"
 }
 
-// EngineOf returns the same as Engine.
-func (e *Kernel) EngineOf(Flow) string { return e.Engine() }
+// EngineOf returns the same as Engine, or "none" while the kernel passes a flow on to user space.
+func (e *Kernel) EngineOf(f Flow) string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if p := e.flows[f.unmapped()]; p != nil && p.stranded {
+		return noEngine
+	}
+	return e.Engine()
+}
 
 // Verdicts returns the names of what can become of a packet in the kernel.
 func Verdicts() []string { return bpf.VerdictNames() }
@@ -255,6 +266,7 @@ func (e *Kernel) Reconcile(live []Flow) {
 		}
 	}
 	e.look()
+	_ = e.ipsec.reload() // after a failure every flow is covered
 	entered, err := e.kernel.Keys()
 	if err != nil {
 		return // and again the next time
@@ -301,7 +313,7 @@ func (e *Kernel) Close() error {
 
 // release lets go of what there is; who follows changes then ends.
 func (e *Kernel) release() error {
-	errs := []error{e.conntrack.close()}
+	errs := []error{e.conntrack.close(), e.ipsec.close()}
 	for _, w := range e.watches {
 		errs = append(errs, w.Close())
 	}
@@ -408,6 +420,9 @@ func (e *Kernel) takeSlots() (uint32, error) {
 
 // place enters both directions, the one back first: a peer may answer the first packet.
 func (e *Kernel) place(f Flow, p *placed) error {
+	if e.ipsec.covers(f) {
+		return errIPsec
+	}
 	toPeer, err := e.way(f.Relayed.Addr(), f.Peer.Addr())
 	if err != nil {
 		return err

@@ -68,9 +68,9 @@ type Stats struct {
 	Interfaces int    `metric:"interfaces" help:"Network interfaces that the eBPF relay is attached to."`
 	Drivers    int    `metric:"drivers" help:"Network interfaces on which the eBPF relay runs in the driver (XDP)."`
 	Flows      int    `metric:"flows" help:"Flows assigned to the eBPF relay."`
-	Stranded   int    `metric:"stranded" help:"Flows of the eBPF relay that have lost their route and are relayed in user space until it returns."`
-	Losses     uint64 `metric:"losses_total" help:"Flows moved to user space because their route or interface was lost."`
-	Returns    uint64 `metric:"returns_total" help:"Flows moved back to the eBPF relay after their route or interface returned."`
+	Stranded   int    `metric:"stranded" help:"Flows of the eBPF relay that are relayed in user space while they have no route or an IPsec policy covers them."`
+	Losses     uint64 `metric:"losses_total" help:"Flows moved to user space because their route or interface was lost, or an IPsec policy covers them."`
+	Returns    uint64 `metric:"returns_total" help:"Flows moved back to the eBPF relay after their route or interface returned, or their IPsec policy was removed."`
 	Strays     uint64 `metric:"strays_total" help:"Entries removed from the eBPF maps because they belonged to no allocation."`
 	Gaps       uint64 `metric:"gaps_total" help:"Missing entries restored to the eBPF maps."`
 	Translated uint64 `metric:"translated_total" help:"Flows left to user space because the host's NAT translates their addresses or ports."`

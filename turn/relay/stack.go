@@ -20,6 +20,9 @@ type Engine interface {
 	Close() error
 }
 
+// noEngine is the name of the engine of a flow that none relays.
+const noEngine = "none"
+
 // Stack is two engines as one. Packets that the upper one passes up, and flows that it does not take or has lost, are the lower one's.
 type Stack struct{ upper, lower Engine }
 
@@ -56,7 +59,7 @@ func (s *Stack) Engine() string { return s.upper.Engine() }
 
 // EngineOf returns the name of the one that has a flow.
 func (s *Stack) EngineOf(f Flow) string {
-	if _, _, ok := s.upper.Count(f); ok {
+	if _, _, ok := s.upper.Count(f); ok && s.upper.EngineOf(f) != noEngine {
 		return s.upper.Engine()
 	}
 	return s.lower.Engine()

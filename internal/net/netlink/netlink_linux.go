@@ -41,7 +41,7 @@ func AppendAttribute(b []byte, kind uint16, value []byte) []byte {
 	return append(b, make([]byte, -len(value)&3)...)
 }
 
-// Subscription receives notifications of rtnetlink.
+// Subscription receives notifications of the kernel.
 type Subscription struct {
 	file *os.File
 	buf  [8192]byte
@@ -49,14 +49,19 @@ type Subscription struct {
 
 // Subscribe joins the multicast groups in a mask of RTMGRP values.
 func Subscribe(groups uint32) (*Subscription, error) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
+	return SubscribeProtocol(unix.NETLINK_ROUTE, groups)
+}
+
+// SubscribeProtocol joins the multicast groups of a protocol such as NETLINK_XFRM.
+func SubscribeProtocol(protocol int, groups uint32) (*Subscription, error) {
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
 	if err != nil {
 		return nil, fmt.Errorf("netlink: open socket: %w", err)
 	}
 	if err := unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: groups}); err != nil {
 		return nil, errors.Join(fmt.Errorf("netlink: join groups: %w", err), unix.Close(fd))
 	}
-	return &Subscription{file: os.NewFile(uintptr(fd), "rtnetlink")}, nil
+	return &Subscription{file: os.NewFile(uintptr(fd), "netlink")}, nil
 }
 
 // Wait returns the next notifications, or nil if some were lost. It reports false after Close.

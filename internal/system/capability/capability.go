@@ -42,7 +42,7 @@ const (
 const (
 	// LowPorts binds ports below 1024.
 	LowPorts = netBind
-	// Network queries conntrack, refreshes neighbors, and exceeds the limits of socket buffers.
+	// Network queries conntrack and IPsec policies, refreshes neighbors, and exceeds the limits of socket buffers.
 	Network = netAdmin
 	// Files opens the files of other users, such as a certificate.
 	Files = dacOverride | dacReadSearch
