@@ -3,6 +3,7 @@ package turn
 import (
 	"encoding/binary"
 	"errors"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -12,10 +13,10 @@ import (
 
 // challenge asks for credentials (RFC 8489 §9.2.4). It has only the required attributes, because any
 // source gets one and it is longer than the request.
-func (s *Server) challenge(m *stun.Message, code int, of *realm) []byte {
+func (s *Server) challenge(m *stun.Message, code int, of *realm, client netip.Addr) []byte {
 	nonces := of.nonces.Load()
 	a := newMessage(stun.NewType(m.Type.Method(), stun.ClassError), m.Tx).bareError(code)
-	a = a.add(stun.AttrRealm, []byte(of.name)).add(stun.AttrNonce, []byte(nonces.New(time.Now())))
+	a = a.add(stun.AttrRealm, []byte(of.name)).add(stun.AttrNonce, []byte(nonces.New(client, time.Now())))
 	return a.add(attrPasswordAlgorithms, listAlgorithms(nonces))
 }
 
@@ -31,16 +32,47 @@ func listAlgorithms(nonces *auth.Nonces) []byte {
 	return algorithms
 }
 
+// selectRequestRealm returns the realm that a request names, or else the one that serves its client.
+func (s *Server) selectRequestRealm(m *stun.Message, raw []byte, from source) *realm {
+	name, _ := m.Attr(stun.AttrRealm)
+	if named := s.findRealm(string(name)); named != nil {
+		return named
+	}
+	return s.chooseRealm(from, raw)
+}
+
+// nonceKind says what a request's nonce shows before its credentials are verified.
+type nonceKind int
+
+const (
+	invalidNonce nonceKind = iota // the request gets an error response, whatever its credentials
+	foreignNonce                  // of a redirect or of another address, so the source may be forged
+	ownNonce                      // issued to the request's source address
+)
+
+// classifyNonce returns invalidNonce only if authenticate would verify no credentials.
+func (s *Server) classifyNonce(m *stun.Message, raw []byte, from source) nonceKind {
+	value, _ := m.Attr(stun.AttrNonce)
+	if m.Type.Method() == stun.MethodBinding || !hasIntegrity(m) {
+		return invalidNonce
+	}
+	switch nonce, nonces := string(value), s.selectRequestRealm(m, raw, from).nonces.Load(); {
+	case auth.IsRedirectNonce(nonce):
+		return foreignNonce
+	case !nonces.Fresh(nonce, time.Now()):
+		return invalidNonce
+	case nonces.IsIssuedTo(nonce, from.client.Addr()):
+		return ownNonce
+	}
+	return foreignNonce
+}
+
 // authenticate checks a request's long-term credentials (RFC 8489 §9.2.4). If they fail, it returns the error response.
 func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *allocation) (*request, []byte) {
-	of := s.chooseRealm(from, raw)
-	realmName, hasRealm := m.Attr(stun.AttrRealm)
-	if named := s.findRealm(string(realmName)); named != nil {
-		of = named
-	}
+	of := s.selectRequestRealm(m, raw, from)
 	if !hasIntegrity(m) {
 		s.counters.unauthenticated.Add(1)
-		return nil, s.challenge(m, codeUnauthorized, of)
+		return nil, s.challenge(m, codeUnauthorized, of, from.client.Addr())
 	}
 	plain := newMessage(stun.NewType(m.Type.Method(), stun.ClassError), m.Tx)
 	user, named := m.Username()
@@ -48,12 +80,12 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	nonce, hasNonce := m.Attr(stun.AttrNonce)
 	nonces := of.nonces.Load()
 	algorithm, agreed := passwordAlgorithm(m, listAlgorithms(nonces))
-	complete := (named || hashed) && hasRealm && hasNonce
+	complete := (named || hashed) && hasAny(m, stun.AttrRealm) && hasNonce
 	now, redirected := time.Now(), auth.IsRedirectNonce(string(nonce))
 	// The client echoes the algorithms that came with its nonce, perhaps before a reload or from another server.
 	if complete && (redirected && !agreed || !redirected && !nonces.Fresh(string(nonce), now)) {
 		s.counters.staleNonces.Add(1)
-		return nil, s.challenge(m, codeStaleNonce, of)
+		return nil, s.challenge(m, codeStaleNonce, of, from.client.Addr())
 	}
 	if !complete || !agreed {
 		s.counters.badCredentials.Add(1)
@@ -69,11 +101,11 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	case errors.Is(err, auth.ErrExpired):
 		s.counters.expired.Add(1)
 		s.refusals.record(&from, refusal{reason: reasonExpired, realm: of.name, user: username})
-		return nil, s.challenge(m, codeUnauthorized, of)
+		return nil, s.challenge(m, codeUnauthorized, of, from.client.Addr())
 	case err != nil:
 		s.counters.unknownUsers.Add(1)
 		s.refusals.record(&from, refusal{reason: reasonUnknownUser, realm: of.name, user: username})
-		return nil, s.challenge(m, codeUnauthorized, of)
+		return nil, s.challenge(m, codeUnauthorized, of, from.client.Addr())
 	}
 	for _, c := range candidates {
 		integrity, ok := c.Key.Opens(m, raw)
@@ -82,7 +114,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 		}
 		if redirected && !c.Key.AcceptsRedirectNonce(string(nonce), now) {
 			s.counters.staleNonces.Add(1)
-			return nil, s.challenge(m, codeStaleNonce, of)
+			return nil, s.challenge(m, codeStaleNonce, of, from.client.Addr())
 		}
 		s.counters.authenticated.Add(1)
 		of.Auth.RecordUse(c.Fingerprint, now)
@@ -93,7 +125,7 @@ func (s *Server) authenticate(m *stun.Message, raw []byte, from source, held *al
 	}
 	s.counters.wrongPasswords.Add(1)
 	s.refusals.record(&from, refusal{reason: reasonWrongPassword, realm: of.name, user: username})
-	return nil, s.challenge(m, codeUnauthorized, of)
+	return nil, s.challenge(m, codeUnauthorized, of, from.client.Addr())
 }
 
 // isMoving reports whether a request is a Refresh with the mobility ticket of an allocation (RFC 8016 §3.2.2).

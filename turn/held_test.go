@@ -19,7 +19,7 @@ func (s *savingServer) sendRefresh(from source) []byte {
 	realm := s.realms[0]
 	issued, _ := realm.Auth.Issue("alice", time.Now().Add(time.Hour))
 	m := newMessage(stun.NewType(methodRefresh, stun.ClassRequest), stun.TxID{1}).add(stun.AttrUsername, []byte(issued.Username))
-	m = m.add(stun.AttrRealm, []byte(realm.name)).add(stun.AttrNonce, []byte(realm.nonces.Load().New(time.Now())))
+	m = m.add(stun.AttrRealm, []byte(realm.name)).add(stun.AttrNonce, []byte(realm.nonces.Load().New(netip.IPv6Loopback(), time.Now())))
 	return s.receive(auth.NewKey(issued.Username, realm.name, issued.Password, auth.MD5).Seal(m, auth.SHA1Integrity), &from)
 }
 
@@ -115,7 +115,7 @@ func TestExpiredCredentialsMoveAnAllocation(t *testing.T) {
 		issued, _ := realm.Auth.Issue(c.user, time.Now().Add(-time.Hour))
 		m := newMessage(stun.NewType(c.method, stun.ClassRequest), stun.TxID{1}).add(attrMobilityTicket, []byte(c.ticket))
 		m = m.add(stun.AttrUsername, []byte(issued.Username)).add(stun.AttrRealm, []byte(realm.name))
-		m = m.add(stun.AttrNonce, []byte(realm.nonces.Load().New(time.Now())))
+		m = m.add(stun.AttrNonce, []byte(realm.nonces.Load().New(netip.IPv6Loopback(), time.Now())))
 		from := s.findClient(2, 1+i)
 		b := s.receive(auth.NewKey(issued.Username, realm.name, issued.Password, auth.MD5).Seal(m, auth.SHA1Integrity), &from)
 		if isErrorResponse(b) == c.succeeds || (s.table.get(from.fiveTuple) != nil) != c.succeeds {

@@ -67,7 +67,11 @@ func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte 
 		s.refusals.record(from, refusal{reason: reasonSourceDenied})
 		return nil
 	}
-	if !s.limiter.admit(m, *from, held) {
+	nonce := invalidNonce
+	if held == nil && !from.stream { // the budgets of others do not depend on it
+		nonce = s.classifyNonce(m, raw, *from)
+	}
+	if !s.limiter.admit(m, *from, held, nonce) {
 		s.counters.rateLimited.Add(1)
 		s.refusals.record(from, refusal{reason: reasonRequestRate})
 		if st, ok := from.port.(*stream); ok && from.stream {
@@ -94,7 +98,7 @@ func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte 
 		}
 		return challenge
 	}
-	s.limiter.refund(*from, held)
+	s.limiter.refund(*from, held, nonce)
 	res := response{code: codeUnknownAttribute, unknown: unknownAttributes(raw, understood)}
 	if len(res.unknown) == 0 {
 		r.invalid = r.parseAttributes(m, raw)

@@ -31,11 +31,11 @@ func TestStreamRequestsWait(t *testing.T) {
 		} {
 			from, start := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort(c.client), stream: true}}, time.Now()
 			for range 300 {
-				if !limiter.admit(signed, from, nil) {
+				if !limiter.admit(signed, from, nil, ownNonce) {
 					t.Fatalf("%s: a request was dropped", c.client)
 				}
 				if c.valid {
-					limiter.refund(from, nil)
+					limiter.refund(from, nil, ownNonce)
 				}
 			}
 			if took := time.Since(start); took < c.least || took > c.most {
@@ -55,12 +55,12 @@ func TestARequestStopsWaitingWhenItsConnectionIsEvicted(t *testing.T) {
 		from := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1"), stream: true}, port: &stream{counted: budget.Find(conn)}}
 		var request stun.Message
 		for start := time.Now(); time.Since(start) == 0; {
-			limiter.admit(&request, from, nil)
+			limiter.admit(&request, from, nil, invalidNonce)
 		}
 		budget.Find(conn).Reset()
 		start := time.Now()
 		for range 100 {
-			limiter.admit(&request, from, nil)
+			limiter.admit(&request, from, nil, invalidNonce)
 		}
 		if waited := time.Since(start); waited > 0 {
 			t.Errorf("the requests of a closed connection waited %v", waited)
@@ -83,12 +83,12 @@ func TestValidDatagramsAreRefunded(t *testing.T) {
 			limiter, from := newLimiterFor(&cfg, nil), source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1")}}
 			challenged, served := 0, 0
 			for range 2000 {
-				if limiter.admit(&plain, from, nil) {
+				if limiter.admit(&plain, from, nil, invalidNonce) {
 					challenged++
 				}
-				if limiter.admit(&signed, from, nil) {
+				if limiter.admit(&signed, from, nil, ownNonce) {
 					if served++; valid {
-						limiter.refund(from, nil)
+						limiter.refund(from, nil, ownNonce)
 					}
 				}
 			}
@@ -124,15 +124,15 @@ func TestInvalidCredentialsDelayOnlyNewAllocationsOfTheirSource(t *testing.T) {
 			return source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort(client)}}
 		}
 		for range 10000 {
-			limiter.admit(signed, at("198.18.2.1:1"), nil)
+			limiter.admit(signed, at("198.18.2.1:1"), nil, ownNonce)
 		}
-		if limiter.admit(signed, at("198.18.2.1:2"), nil) {
+		if limiter.admit(signed, at("198.18.2.1:2"), nil, ownNonce) {
 			t.Error("another port of the source may go on guessing")
 		}
-		if !limiter.admit(signed, at("198.18.2.1:2"), new(allocation)) || !limiter.admit(signed, at("198.18.2.2:1"), nil) {
+		if !limiter.admit(signed, at("198.18.2.1:2"), new(allocation), ownNonce) || !limiter.admit(signed, at("198.18.2.2:1"), nil, ownNonce) {
 			t.Error("a client with an allocation, or another source, is refused")
 		}
-		if time.Sleep(time.Second); !limiter.admit(signed, at("198.18.2.1:2"), nil) {
+		if time.Sleep(time.Second); !limiter.admit(signed, at("198.18.2.1:2"), nil, ownNonce) {
 			t.Error("the budget does not refill")
 		}
 	})
@@ -145,10 +145,10 @@ func TestValidRequestsOnAStreamAreLimited(t *testing.T) {
 		limiter, signed := newLimiterFor(&cfg, nil), parseSigned(t)
 		from, start := source{fiveTuple: fiveTuple{client: netip.MustParseAddrPort("198.18.2.1:1"), stream: true}}, time.Now()
 		for range 3000 {
-			if !limiter.admit(signed, from, nil) {
+			if !limiter.admit(signed, from, nil, ownNonce) {
 				t.Fatal("a request was dropped")
 			}
-			limiter.refund(from, nil)
+			limiter.refund(from, nil, ownNonce)
 		}
 		if took := time.Since(start); took < 9*time.Second || took > 11*time.Second {
 			t.Errorf("3000 requests took %s, want a burst of 1000 and then 200 a second", took)

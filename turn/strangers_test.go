@@ -196,7 +196,7 @@ func TestNoAmplification(t *testing.T) {
 	}
 }
 
-// TestStrangersAreLimited: each kind of what strangers are answered counts against the source's budget, and all sources share one. Time
+// TestStrangersAreLimited: each kind of what strangers are answered counts against the source's budget, and Binding requests share one. Time
 // stands still meanwhile, so that nobody gets anything back.
 func TestStrangersAreLimited(t *testing.T) { synctest.Test(t, strangersAreLimited) }
 
@@ -216,7 +216,7 @@ func strangersAreLimited(t *testing.T) {
 	for i := range 100 {
 		w.feed(netip.AddrPortFrom(netip.AddrFrom4([4]byte{203, 0, byte(i), 1}), 1000), build(t, stun.MethodBinding).Raw)
 	}
-	if answers != 30 {
+	if answers != 30+4*3 { // each of the four sources got three challenges
 		t.Errorf("%d answers to all", answers)
 	}
 }

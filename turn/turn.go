@@ -112,7 +112,7 @@ type Limits struct {
 	Permissions     int     // of one allocation; as many channels [64]
 	Connections     int     // over TCP, TLS and DTLS at once [20000]
 	// SourceRequests and Requests bound what is answered per second to those who have not authenticated, of one source and of all
-	// [20, 5000].
+	// [20, 5000]. Requests does not bound challenges.
 	SourceRequests, Requests float64
 }
 

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"hash"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -286,7 +287,11 @@ func TestSignInToken(t *testing.T) {
 func TestNonce(t *testing.T) {
 	keyed := auth.Config{NonceSecret: auth.NewSecret("from the seed")}
 	n, restarted, other := authority(t, keyed).NewNonces(), authority(t, keyed).NewNonces(), authority(t, auth.Config{}).NewNonces()
-	nonce := n.New(now)
+	client := netip.MustParseAddr("198.18.0.1")
+	nonce := n.New(client, now)
+	if !restarted.IsIssuedTo(nonce, client) || n.IsIssuedTo(nonce, client.Next()) || n.IsIssuedTo(nonce[:29], client) {
+		t.Errorf("nonce %q is not tied to its client's address", nonce)
+	}
 	if !strings.HasPrefix(nonce, "obMatJos2AAAB") { // RFC 8489 §9.2, §18.1
 		t.Errorf("nonce %q does not carry the features", nonce)
 	}
@@ -301,6 +306,7 @@ func TestNonce(t *testing.T) {
 		{n, nonce, now.Add(auth.NonceLife + time.Second), false},
 		{n, nonce, now.Add(-time.Hour), false},
 		{restarted, nonce, now, true},
+		{restarted, nonce[:29], now, true}, // as 1.3.0 issues it
 		{other, nonce, now, false},
 		{n, "", now, false},
 		{n, nonce + "A", now, false},
@@ -314,7 +320,7 @@ func TestNonce(t *testing.T) {
 	for i := range nonce {
 		b := []byte(nonce)
 		b[i] ^= 2
-		if n.Fresh(string(b), now) {
+		if n.Fresh(string(b), now) && (i < 29 || n.IsIssuedTo(string(b), client)) {
 			t.Errorf("character %d of the nonce may be changed", i)
 		}
 	}
@@ -422,7 +428,7 @@ func FuzzStranger(f *testing.F) {
 		f.Fatal(err)
 	}
 	nonces := a.NewNonces()
-	f.Add("u", nonces.New(now.Add(-2*auth.NonceLife)), vectorSHA1)
+	f.Add("u", nonces.New(netip.IPv6Loopback(), now.Add(-2*auth.NonceLife)), vectorSHA1)
 	f.Add("1900000000:u", "obMatJos2AAAB", vectorSHA1)
 	f.Add("st1.e30", "", []byte{})
 	f.Fuzz(func(t *testing.T, name, nonce string, request []byte) {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"net/netip"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,11 @@ const (
 	nonceTime      = 4
 	nonceMAC       = 8
 
+	// The nonce of a challenge ends with a tag of the client's address. Its 18 bits fill the attribute's
+	// padding, and let one forged request in 262 144 pass for one from a client that got a challenge.
+	addressTagLen    = 3
+	untaggedNonceLen = noncePrefixLen + (nonceTime+nonceMAC)/3*4
+
 	// redirectMark ends the nonce of a redirect.
 	redirectMark = ".r"
 	// maxClockSkew is how far the clock of a redirecting server may be ahead.
@@ -57,7 +63,7 @@ type Nonces struct {
 	latest  atomic.Pointer[issuedNonce]
 }
 
-// issuedNonce is the nonce of all challenges within one second.
+// issuedNonce is what the nonces of all challenges within one second have in common.
 type issuedNonce struct {
 	second int64
 	text   string
@@ -86,8 +92,26 @@ func (a *Authority) NewNonces() *Nonces {
 // must offer no other password algorithm.
 func (n *Nonces) RequiresMD5() bool { return n.onlyMD5 }
 
-// New returns a nonce for a challenge.
-func (n *Nonces) New(now time.Time) string {
+// New returns a nonce for a challenge to a client.
+func (n *Nonces) New(client netip.Addr, now time.Time) string {
+	return n.appendAddressTag(n.getUntagged(now), client)
+}
+
+func (n *Nonces) appendAddressTag(untagged string, client netip.Addr) string {
+	address := client.As16()
+	mac := hmac.New(sha256.New, n.key[:])
+	mac.Write([]byte(untagged))
+	mac.Write(address[:])
+	return untagged + base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:addressTagLen])[:addressTagLen]
+}
+
+// IsIssuedTo reports whether New has returned a fresh nonce for this address, which shows that the client
+// receives packets there.
+func (n *Nonces) IsIssuedTo(nonce string, client netip.Addr) bool {
+	return len(nonce) == untaggedNonceLen+addressTagLen && hmac.Equal([]byte(nonce), []byte(n.appendAddressTag(nonce[:untaggedNonceLen], client)))
+}
+
+func (n *Nonces) getUntagged(now time.Time) string {
 	latest := n.latest.Load()
 	if latest == nil || latest.second != now.Unix() {
 		latest = &issuedNonce{now.Unix(), formatNonce(n.key[:], n.prefix, now)}
@@ -96,9 +120,13 @@ func (n *Nonces) New(now time.Time) string {
 	return latest.text
 }
 
-// Fresh reports whether a nonce is from New and has not expired.
+// Fresh reports whether a nonce is from New and has not expired. It ignores the address tag, because a
+// client may move (RFC 8016), and the nonces of 1.3.0 have none.
 func (n *Nonces) Fresh(nonce string, now time.Time) bool {
-	if hmac.Equal([]byte(nonce), []byte(n.New(now))) {
+	if len(nonce) == untaggedNonceLen+addressTagLen {
+		nonce = nonce[:untaggedNonceLen]
+	}
+	if hmac.Equal([]byte(nonce), []byte(n.getUntagged(now))) {
 		return true
 	}
 	return strings.HasPrefix(nonce, n.prefix) && verifyNonce(n.key[:], nonce, now, time.Second)
@@ -131,7 +159,7 @@ func formatNonce(key []byte, prefix string, issued time.Time) string {
 
 func verifyNonce(key []byte, nonce string, now time.Time, skew time.Duration) bool {
 	var b [nonceTime + nonceMAC]byte
-	if len(nonce) != noncePrefixLen+base64.RawURLEncoding.EncodedLen(len(b)) {
+	if len(nonce) != untaggedNonceLen {
 		return false
 	}
 	if _, err := base64.RawURLEncoding.Decode(b[:], []byte(nonce[noncePrefixLen:])); err != nil {

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"hash/maphash"
 	"math"
 	"net/netip"
 	"sync"
@@ -104,14 +105,15 @@ type Strangers struct {
 	most  int
 	by    map[netip.Addr]*Bucket
 	all   *Bucket
-	rest  *Bucket // of sources that there is no room for
+	rest  []*Bucket // shared by the sources that do not fit in by; nil until there is one
+	seed  maphash.Seed
 	swept time.Time
 }
 
-// NewStrangers answers each source so many times per second, and all of them so many. It remembers most sources.
+// NewStrangers answers each source so many times per second, and all of them so many unless all is 0. It remembers most sources.
 func NewStrangers(each, all float64, most int) *Strangers {
 	return &Strangers{
-		each: each, most: most, by: make(map[netip.Addr]*Bucket), all: NewBucket(all, all), rest: NewBucket(each, 5*each),
+		each: each, most: most, by: make(map[netip.Addr]*Bucket), all: NewBucket(all, all), seed: maphash.MakeSeed(),
 	}
 }
 
@@ -134,7 +136,7 @@ func (s *Strangers) bucketOf(a netip.Addr, now time.Time) *Bucket {
 	if b == nil {
 		s.sweep(now)
 		if len(s.by) >= s.most {
-			b = s.rest
+			b = s.selectSharedBucket(a)
 		} else {
 			b = NewBucket(s.each, 5*s.each)
 			s.by[a] = b
@@ -142,6 +144,18 @@ func (s *Strangers) bucketOf(a netip.Addr, now time.Time) *Bucket {
 	}
 	s.mu.Unlock()
 	return b
+}
+
+// selectSharedBucket spreads the sources that do not fit in the table over many buckets. With only one, a
+// flood from forged addresses would lock out every new source as soon as it had filled the table.
+func (s *Strangers) selectSharedBucket(a netip.Addr) *Bucket {
+	if s.rest == nil {
+		s.rest = make([]*Bucket, 1+s.most/8)
+		for i := range s.rest {
+			s.rest[i] = NewBucket(s.each, 5*s.each)
+		}
+	}
+	return s.rest[maphash.Comparable(s.seed, a)%uint64(len(s.rest))]
 }
 
 // sweep forgets the sources that have been quiet. It looks no more than once a second: a flood must not make it the work.

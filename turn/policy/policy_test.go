@@ -183,6 +183,22 @@ func TestStrangers(t *testing.T) {
 	}
 }
 
+func TestAFullTableAdmitsNewSources(t *testing.T) {
+	const most = 1000
+	s, now, a := policy.NewStrangers(20, 0, most), time.Now(), netip.MustParseAddr("198.18.0.0")
+	for i := range 3 * most {
+		if a = a.Next(); !s.Take(a, now) {
+			t.Fatalf("source %d is refused", i)
+		}
+	}
+	taken := 0
+	for s.Take(a, now) {
+		if taken++; taken > 100 {
+			t.Fatal("a source outside the table exceeds its burst")
+		}
+	}
+}
+
 func FuzzPeers(f *testing.F) {
 	for _, all := range denied {
 		for _, text := range all {
