@@ -19,6 +19,7 @@ import (
 type Bucket struct {
 	store        *minio.Client
 	name, prefix string
+	location     s3client.Location
 }
 
 // maxAttempts is the number of attempts of a request. After that, the next backup repeats it.
@@ -31,7 +32,7 @@ func NewBucket(at, key string, transport http.RoundTripper) (*Bucket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("place: %w", err)
 	}
-	return &Bucket{location.Client, location.Bucket, location.Prefix}, nil
+	return &Bucket{location.Client, location.Bucket, location.Prefix, location}, nil
 }
 
 func (b *Bucket) key(name string) string { return path.Join(b.prefix, name) }
@@ -90,7 +91,7 @@ func (b *Bucket) List(ctx context.Context) ([]string, error) {
 
 // Remove implements destination.Place.
 func (b *Bucket) Remove(ctx context.Context, name string) error {
-	if err := b.store.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}); err != nil {
+	if err := b.location.RemoveObject(ctx, b.key(name)); err != nil {
 		return fmt.Errorf("place: remove %s: %w", name, err)
 	}
 	return nil

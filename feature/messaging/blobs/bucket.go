@@ -89,7 +89,7 @@ func (b *Bucket) List(ctx context.Context, shard string) (map[Name]int64, error)
 func (b *Bucket) Track(set *dependency.Set, key string) { b.location.Track(set, key) }
 
 func (b *Bucket) removeObject(ctx context.Context, key string) error {
-	if err := b.s3.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}); err != nil {
+	if err := b.location.RemoveObject(ctx, key); err != nil {
 		return fmt.Errorf("blobs: remove %s: %w", key, err)
 	}
 	return nil

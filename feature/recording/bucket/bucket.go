@@ -135,7 +135,7 @@ func (b *Bucket) RemoveMatching(ctx context.Context, dir string, matches func(na
 		if !matches(f.Name) {
 			continue
 		}
-		if err := b.Client.RemoveObject(ctx, b.Bucket, path.Join(b.Prefix, dir, f.Name), minio.RemoveObjectOptions{}); err != nil {
+		if err := b.RemoveObject(ctx, path.Join(b.Prefix, dir, f.Name)); err != nil {
 			return fmt.Errorf("bucket: remove %s/%s: %w", dir, f.Name, err)
 		}
 	}

@@ -22,9 +22,22 @@ const (
 
 // Track reports the bucket as an outside service. key is its configuration key. Any failed request
 // starts probes, and only a probe ends a failure, because reads succeed also with a read-only key.
+// A versioned bucket that keeps deleted objects for good gets a warning.
 func (l Location) Track(set *dependency.Set, key string) {
+	expiry := set.Track(dependency.Service{
+		Name: "deletion in " + key, Finding: dependency.Warning,
+		Remedy: "add a lifecycle rule that expires noncurrent versions, and let the key read the bucket's lifecycle rules",
+		Grace:  dependency.NoGrace,
+	})
+	probe := func(ctx context.Context) error {
+		err := l.probe(ctx)
+		if err == nil {
+			expiry.Record(l.checkExpiry(ctx))
+		}
+		return err
+	}
 	l.transport.tracker.Store(set.Track(dependency.Service{
-		Name: key, Probe: l.probe, ProbeInterval: probeInterval,
+		Name: key, Probe: probe, ProbeInterval: probeInterval,
 		Remedy: "check that this node reaches the bucket, and that its key may list, read, write and delete objects",
 	}))
 }
@@ -38,7 +51,7 @@ func (l Location) probe(ctx context.Context) error {
 	if _, err := l.prober.StatObject(ctx, l.Bucket, key, minio.StatObjectOptions{}); err != nil && minio.ToErrorResponse(err).Code != minio.NoSuchKey {
 		return fmt.Errorf("read an object: %w", err)
 	}
-	if err := l.prober.RemoveObject(ctx, l.Bucket, key, minio.RemoveObjectOptions{}); err != nil {
+	if err := removeObject(ctx, l.prober, l.Bucket, key); err != nil {
 		return fmt.Errorf("delete an object: %w", err)
 	}
 	for object := range l.prober.ListObjectsIter(ctx, l.Bucket, minio.ListObjectsOptions{Prefix: key}) {

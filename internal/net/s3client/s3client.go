@@ -2,6 +2,7 @@
 package s3client
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/url"
@@ -29,7 +30,8 @@ type Location struct {
 	Bucket, Prefix string
 
 	transport *trackedTransport
-	prober    *minio.Client // bypasses transport, because a probe's own error is more precise
+	prober    *minio.Client    // bypasses transport, because a probe's own error is more precise
+	markers   *markerTransport // of prober
 }
 
 // errURL does not quote the URL, which may contain a password.
@@ -66,6 +68,21 @@ func Open(cfg Config) (Location, error) {
 	if err != nil {
 		return Location{}, err
 	}
-	prober, err := newClient(cfg.Transport)
-	return Location{client, bucket, prefix, transport, prober}, err
+	markers := &markerTransport{next: cfg.Transport}
+	prober, err := newClient(markers)
+	return Location{client, bucket, prefix, transport, prober, markers}, err
+}
+
+// RemoveObject deletes the object with a key, which includes the prefix. It succeeds if there is none.
+func (l Location) RemoveObject(ctx context.Context, key string) error {
+	return removeObject(ctx, l.Client, l.Bucket, key)
+}
+
+// removeObject accepts the 404 with which Google Cloud Storage, unlike S3, answers for a missing object.
+func removeObject(ctx context.Context, client *minio.Client, bucket, key string) error {
+	err := client.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
+	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+		return nil
+	}
+	return err
 }

@@ -5,8 +5,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-
-	"github.com/minio/minio-go/v7"
 )
 
 func TestOpen(t *testing.T) {
@@ -20,7 +18,7 @@ func TestOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := at.Client.RemoveObject(t.Context(), at.Bucket, at.Prefix+"/a", minio.RemoveObjectOptions{}); err != nil {
+	if err := at.RemoveObject(t.Context(), at.Prefix+"/a"); err != nil {
 		t.Fatal(err)
 	}
 	if got := <-requests; !strings.HasPrefix(got, "/backups/berlin/core/a AWS4-HMAC-SHA256 Credential=id/") || !strings.Contains(got, "/north/s3/") {
