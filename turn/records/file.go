@@ -58,6 +58,7 @@ type file struct {
 	timer          *time.Timer // for the next compaction
 	timerSet       bool
 	removedThrough uint64 // the position up to which no termination is undone by a file on the disk
+	erasedThrough  uint64 // the position of the last eraseEnded
 
 	stop, done chan struct{}
 	overdue    chan struct{} // close has returned, so the file may be another process's
@@ -198,7 +199,8 @@ func (f *file) write(to *os.File, b Batch) error {
 	return err
 }
 
-// compact replaces the file with a snapshot. If that fails, the old file stays unless it lacks a termination.
+// compact replaces the file with a snapshot. If that fails, the old file stays unless it lacks a termination, and
+// loses the allocations that have ended.
 func (f *file) compact() {
 	if f.appendOrAbandon() != nil {
 		return
@@ -218,6 +220,9 @@ func (f *file) compact() {
 	case result.err != nil:
 		f.store.writeErrors.Add(1)
 		f.closeOutput()
+		if start != f.erasedThrough && f.eraseEnded() == nil { // the error of the compaction is the one to report
+			f.erasedThrough = start
+		}
 		f.setTimer(retryInterval)
 	case f.size > 0:
 		f.setTimer(compactInterval)

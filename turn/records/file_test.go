@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -87,6 +89,36 @@ func TestKillDuringCompactionLosesNothing(t *testing.T) {
 			if held := openCopy(t, s).Stats().Held; held != count {
 				t.Errorf("the file has %d of %d records", held, count)
 			}
+		}
+	})
+}
+
+func TestReleaseOnAFullDiskOutlastsAKill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isFull atomic.Bool
+		s := Open(Config{Path: filepath.Join(t.TempDir(), "records"), sync: func(*os.File) error {
+			if isFull.Load() {
+				return syscall.ENOSPC
+			}
+			return nil
+		}})
+		defer s.Close()
+		synctest.Wait()
+		for revision := range uint64(2) {
+			for _, id := range []string{"first", "kept", "last"} {
+				s.Put(makeRecord(id, revision+1, time.Now()))
+			}
+			time.Sleep(time.Second)
+		}
+		isFull.Store(true)
+		time.Sleep(compactInterval)
+		for _, id := range []string{"first", "last"} {
+			s.Put(&Record{ID: id, State: Ended})
+			time.Sleep(2 * retryInterval)
+		}
+		next := openCopy(t, s)
+		if held := listHeld(next); s.Err() == nil || !slices.Equal(held, []string{"kept"}) || next.CountSkipped(Damaged) > 0 {
+			t.Errorf("with the error %v, the next process holds %q and finds %d damaged records", s.Err(), held, next.CountSkipped(Damaged))
 		}
 	})
 }

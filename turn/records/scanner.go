@@ -16,6 +16,7 @@ type scanner struct {
 	skip    func(Reason)
 	damaged bool // the present stretch of damage has been counted
 	wasted  int
+	offset  int64 // of the next byte
 }
 
 func newScanner(in io.Reader, skip func(Reason)) *scanner {
@@ -35,6 +36,7 @@ func (s *scanner) readBody() (body []byte, ok bool) {
 			b, err := s.in.Peek(end + checksumSize)
 			if err == nil && crc32.Checksum(b[:end], castagnoli) == binary.BigEndian.Uint32(b[end:]) {
 				_, _ = s.in.Discard(len(b)) // it is in the buffer
+				s.offset += int64(len(b))
 				if s.damaged = false; b[len(marker)] == formatVersion {
 					return b[headerSize:end], true
 				}
@@ -43,11 +45,12 @@ func (s *scanner) readBody() (body []byte, ok bool) {
 			}
 			s.wasted += end
 		}
-		if !s.damaged {
+		if !s.damaged && header[0] != erasedByte {
 			s.damaged = true
 			s.skip(Damaged)
 		}
 		_, _ = s.in.Discard(1)
+		s.offset++
 	}
 	return nil, false
 }
