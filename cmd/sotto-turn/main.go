@@ -40,6 +40,7 @@ type commands struct {
 	Test    turnonly.TestCommand   `cmd:"" help:"Test a TURN relay over each transport from this machine, and name the cause of a failure."`
 	Ctl     ctlCommand             `cmd:"" help:"Issue credentials, and manage the allocations of a relay that runs with --admin."`
 	Config  cli.ConfigCommand      `cmd:"" help:"Print the annotated default configuration, validate a file, or convert coturn's."`
+	Kube    kubeCommand            `cmd:"" help:"Commands that the Helm chart runs."`
 	Version cli.VersionCommand     `cmd:"" help:"Print the version and the revision. The same as --version."`
 }
 

@@ -43,6 +43,7 @@ type podSpec struct {
 	Volumes                    []struct {
 		Name      string
 		ConfigMap struct{ Name string }
+		HostPath  struct{ Path string }
 		Secret    struct {
 			SecretName  string
 			DefaultMode os.FileMode
@@ -58,8 +59,11 @@ type container struct {
 		ValueFrom   struct{ FieldRef struct{ FieldPath string } }
 	}
 	VolumeMounts    []struct{ Name, MountPath string }
-	SecurityContext struct{ Capabilities struct{ Add []string } }
-	Resources       struct{ Requests map[string]string }
+	SecurityContext struct {
+		RunAsUser    *uint32
+		Capabilities struct{ Add []string }
+	}
+	Resources struct{ Requests map[string]string }
 
 	StartupProbe, LivenessProbe, ReadinessProbe action
 	Lifecycle                                   struct{ PreStop action }
@@ -119,12 +123,20 @@ type pod struct {
 	spec                podSpec
 	image               image
 	network             *netns.Machine
+	nodeRoot            string // has the hostPath volumes
 }
 
 // createPod gives a pod its address on the bridge br0 and its volumes. files holds the contents of
 // the Secrets and ConfigMaps by name.
 func createPod(t *testing.T, i image, name, address string, spec podSpec, files map[string]map[string]string) *pod {
-	p := &pod{t, name, address, t.TempDir(), spec, i, attachNetwork(t, address)}
+	node := &pod{t: t, name: name, address: address, image: i, network: attachNetwork(t, address), nodeRoot: t.TempDir()}
+	return node.createSuccessor(spec, files)
+}
+
+// createSuccessor returns a new pod that shares only the network and the hostPath volumes with this one.
+func (p pod) createSuccessor(spec podSpec, files map[string]map[string]string) *pod {
+	t, i := p.t, p.image
+	p.root, p.spec = t.TempDir(), spec
 	run(t, "cp", "-al", i.root+"/.", p.root)
 	must.Succeed(t, os.Chmod(p.root, 0o755))
 	group := int(spec.SecurityContext.FSGroup)
@@ -135,6 +147,9 @@ func createPod(t *testing.T, i image, name, address string, spec podSpec, files 
 	for _, mount := range mounts {
 		dir, mode := p.root+mount.MountPath, os.ModeSetgid|0o770
 		must.Succeed(t, os.MkdirAll(dir, 0o755))
+		if p.mountHostPath(mount.Name, dir) {
+			continue
+		}
 		for _, v := range spec.Volumes {
 			source := cmp.Or(v.Secret.SecretName, "ConfigMap/"+v.ConfigMap.Name)
 			if v.Name != mount.Name || source == "ConfigMap/" {
@@ -150,12 +165,29 @@ func createPod(t *testing.T, i image, name, address string, spec podSpec, files 
 		}
 		must.Succeed(t, errors.Join(os.Chown(dir, 0, group), os.Chmod(dir, mode)))
 	}
-	return p
+	return &p
+}
+
+// mountHostPath reports whether a volume is on the node. As with a kubelet, a new one belongs to root.
+func (p *pod) mountHostPath(volume, dir string) bool {
+	for _, v := range p.spec.Volumes {
+		if v.Name == volume && v.HostPath.Path != "" {
+			source := p.nodeRoot + v.HostPath.Path
+			must.Succeed(p.t, os.MkdirAll(source, 0o755), syscall.Mount(source, dir, "", syscall.MS_BIND, ""))
+			p.t.Cleanup(func() { must.Succeed(p.t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+			return true
+		}
+	}
+	return false
+}
+
+func (p *pod) getUser(c container) uint32 {
+	return *cmp.Or(c.SecurityContext.RunAsUser, &p.spec.SecurityContext.RunAsUser)
 }
 
 // command returns a command that runs in a container of the pod. args[0] is the program, sotto.
 func (p *pod) command(c container, args ...string) *exec.Cmd {
-	user := p.spec.SecurityContext.RunAsUser
+	user := p.getUser(c)
 	cmd := &exec.Cmd{Path: p.image.Config.Entrypoint[0], Args: args, Dir: "/", Env: append([]string{}, p.image.Config.Env...)}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: p.root, Credential: &syscall.Credential{Uid: user, Gid: user}}
 	fields := map[string]string{"metadata.name": p.name, "status.hostIP": p.address, "metadata.labels['" + zoneLabel + "']": "zone-of-" + p.name}
@@ -192,7 +224,7 @@ func (p *pod) overrideEntrypoint(cmd *exec.Cmd, c container) {
 	added := strings.ToLower(strings.Join(append([]string{""}, c.SecurityContext.Capabilities.Add...), ",+"))
 	script := fmt.Sprintf(`mount -m -t proc -o ro proc $0/proc; mount -m -t sysfs -o ro sysfs $0/sys
 		exec setpriv --bounding-set=-all,+sys_chroot,+setuid,+setgid%s /usr/sbin/chroot --userspec=%d:%[2]d $0 "$@"`,
-		added, p.spec.SecurityContext.RunAsUser)
+		added, p.getUser(c))
 	cmd.Path, cmd.Args = "/bin/sh", slices.Concat([]string{"sh", "-ec", script, p.root}, c.Command, c.Args)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 }

@@ -22,6 +22,11 @@ adminAddress: 127.0.0.1   # 0.0.0.0 lets Prometheus scrape; restrict it with ser
 # Behind a NAT, as in most clouds: stun:HOST, or for a single node its public address or name.
 publicAddress: ""
 
+# Calls over UDP survive the replacement of a pod, because its data is in a directory on the node.
+# An init container runs as root to give that directory to the relay's user.
+keepAllocations: true   # false: an emptyDir, for nodes on which pods may not write
+dataPath: ""            # default: /var/lib/sotto-turn-pods/NAMESPACE/RELEASE
+
 kernelForwarding: true   # relay with eBPF; adds BPF, NET_ADMIN and PERFMON
                          # before Linux 6.6, also set config.turn.engine to tcx
 

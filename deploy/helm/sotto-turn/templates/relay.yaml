@@ -1,5 +1,7 @@
 {{- $labels := dict "app.kubernetes.io/name" .Chart.Name "app.kubernetes.io/instance" .Release.Name | toJson }}
 {{- $config := include "sotto-turn.config" . }}
+{{- $image := printf "%s:%s" (required "set image.repository" .Values.image.repository) (.Values.image.tag | default .Chart.AppVersion | toString) }}
+{{- $keepsData := ne (toString .Values.keepAllocations) "false" }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -37,9 +39,27 @@ spec:
         runAsGroup: 65532
         fsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      {{- if $keepsData }}
+      # Kubernetes creates the directory on the node for root, and does not apply fsGroup to it.
+      initContainers:
+        - name: assign-data
+          image: {{ quote $image }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [/usr/bin/sotto-turn]
+          args: [kube, assign-data, /var/lib/sotto, "65532"]
+          securityContext:
+            runAsNonRoot: false
+            runAsUser: 0
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL], add: [CHOWN]}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/sotto}
+      {{- end }}
       containers:
         - name: sotto-turn
-          image: "{{ required "set image.repository" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ quote $image }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [serve, --admin]
           securityContext:
@@ -79,7 +99,15 @@ spec:
             - {name: tls, mountPath: /run/tls, readOnly: true}
             {{- end }}
       volumes:
+        {{- if $keepsData }}
+        # The next pod on this node restores the allocations from there.
+        - name: data
+          hostPath:
+            path: {{ .Values.dataPath | default (printf "/var/lib/sotto-turn-pods/%s/%s" .Release.Namespace .Release.Name) | quote }}
+            type: DirectoryOrCreate
+        {{- else }}
         - {name: data, emptyDir: {}}
+        {{- end }}
         - {name: config, configMap: {name: {{ .Release.Name }}}}
         - {name: secret, secret: {secretName: {{ required "set secretName" .Values.secretName | quote }}, defaultMode: 288}}
         {{- with .Values.tls.secretName }}
