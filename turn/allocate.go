@@ -87,7 +87,7 @@ func (s *Server) allocate(r *request, held *allocation) response {
 		return response{code: codeInsufficient}
 	case s.isDenied(&r.source): // by a reload since serveRequest
 		return response{code: codeForbidden}
-	case s.IsDraining() && !r.hasToken: // a reserved port belongs to an existing allocation
+	case s.isStoppedByDrain(r):
 		return s.redirectOrRefuse(r, t, codeInsufficient)
 	}
 	ipv6, code := s.checkAllocate(r, t)
@@ -143,7 +143,7 @@ func (s *Server) createAllocation(r *request, t *topology, ipv6 bool) (_ *alloca
 		return nil, codeInsufficient
 	}
 	a := &allocation{
-		id: id.New("a_"), server: s, tx: r.tx, user: rel.user, rel: rel, created: time.Now(), mobile: r.mobile,
+		id: id.New("a_"), server: s, tx: r.tx, user: rel.user, rel: rel, created: time.Now(), mobile: r.mobile, drain: s.drain.Load(),
 		origin: ratelimit.SourceOfAddr(r.getOrigin()), charge: newMeetingCharge(r), expires: r.expires, credential: r.credential,
 		permissions: map[netip.Addr]time.Time{}, channels: map[uint16]*channel{},
 	}

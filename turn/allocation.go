@@ -29,6 +29,7 @@ type allocation struct {
 	created time.Time
 	origin  netip.Prefix // the network whose share it counts for, wherever the client moves
 	charge  meetingCharge
+	drain   uint64 // Server.drain at its creation
 
 	// Changed under the table's lock.
 	from    atomic.Pointer[source]     // where the client is
@@ -58,6 +59,7 @@ type allocation struct {
 	dormant          atomic.Bool   // see dormantAfter
 	up, down         traffic
 	dropped, refused atomic.Uint64
+	activity         activity
 }
 
 // channel is a channel binding. The lock of its allocation guards it.

@@ -41,6 +41,7 @@ var (
 func (r *relayed) deliver(from netip.AddrPort, b []byte) {
 	if a, number := r.admitFromPeer(from, len(b)); a != nil {
 		r.server.relayed.down.add(len(b))
+		a.activity.notePayload(b)
 		r.sendData(a.at(), from, number, b)
 	}
 }

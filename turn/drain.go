@@ -13,15 +13,41 @@ type Alternate struct {
 }
 
 // SetDraining makes the server redirect or refuse new allocations, or accept them again. It reports
-// whether that is a change. Existing allocations are not affected.
+// whether that is a change. Existing allocations are not affected. See also [Server.SetStandbyCheck].
 func (s *Server) SetDraining(on bool) (changed bool) {
 	s.control.Lock() // waits for an allocation that is being created
 	defer s.control.Unlock()
-	return s.draining.Swap(on) != on
+	switch {
+	case on == s.IsDraining():
+		return false
+	case on:
+		s.drainCount++
+		s.drain.Store(s.drainCount)
+	default:
+		s.drain.Store(0)
+	}
+	return true
 }
 
 // IsDraining reports the last value of SetDraining.
-func (s *Server) IsDraining() bool { return s.draining.Load() }
+func (s *Server) IsDraining() bool { return s.drain.Load() != 0 }
+
+// SetStandbyCheck makes a drain accept the clients of each floating address for which hasReadyStandby reports
+// true, because they cannot reach the standby before the address moves. The function must not block or call
+// the server.
+func (s *Server) SetStandbyCheck(hasReadyStandby func(local netip.Addr) bool) {
+	s.control.Lock()
+	defer s.control.Unlock()
+	s.hasReadyStandby = hasReadyStandby
+}
+
+// isStoppedByDrain reports whether a drain keeps an Allocate request from being served. s.control is held.
+func (s *Server) isStoppedByDrain(r *request) bool {
+	if !s.IsDraining() || r.hasToken { // a reserved port belongs to an existing allocation
+		return false
+	}
+	return s.hasReadyStandby == nil || !s.hasReadyStandby(r.calledAddress())
+}
 
 // redirectOrRefuse answers an Allocate request that the server has no place for. It takes turns among
 // the alternates that suit the client, and returns the error code if there is none. s.control is held.

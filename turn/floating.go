@@ -2,20 +2,28 @@ package turn
 
 import (
 	"net/netip"
+	"slices"
+	"time"
 
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 // FloatingLoad counts the allocations whose clients call one floating address.
 type FloatingLoad struct {
-	// Movable allocations can be replayed wherever the address goes. Pinned ones cannot: their clients use
-	// TCP, TLS or DTLS, or their relayed address stays with the machine.
-	Movable, Pinned int
+	// Movable allocations can be replayed wherever the address goes. A move ends the others, of which the
+	// Pinned ones carry a call, and the Idle ones do not.
+	Movable, Pinned, Idle int
+	// Of the pinned allocations, FixedRelays have a relayed address that stays with the machine, and LocalPeers
+	// have a peer that only this machine can reach. The clients of the rest use TCP, TLS or DTLS.
+	FixedRelays, LocalPeers int
+	// Late are the pinned allocations that were created during the present drain.
+	Late int
 }
 
 // CountFloating returns the load of each address in Addresses.Floating, and the number of all allocations.
+// Call it every few seconds, so that it notices when a call falls silent.
 func (s *Server) CountFloating() (loads map[netip.Addr]FloatingLoad, total int) {
-	t, all := s.network.topology.Load(), s.table.all()
+	t, all, now, drain := s.network.topology.Load(), s.table.all(), time.Now(), s.drain.Load()
 	loads = map[netip.Addr]FloatingLoad{}
 	for _, a := range all {
 		at := a.at()
@@ -23,15 +31,31 @@ func (s *Server) CountFloating() (loads map[netip.Addr]FloatingLoad, total int) 
 		if !ok {
 			continue
 		}
-		load := loads[at.calledAddress()]
-		if at.transport == UDP && f.HasLocal(a.rel.local.Addr()) {
+		load, isUDP, isFixed := loads[at.calledAddress()], at.transport == UDP, !f.HasLocal(a.rel.local.Addr())
+		switch {
+		case isUDP && !isFixed && !a.hasLocalPeer(t):
 			load.Movable++
-		} else {
+		case !a.carriesCall(now):
+			load.Idle++
+		default:
 			load.Pinned++
+			if isUDP && isFixed {
+				load.FixedRelays++
+			} else if isUDP {
+				load.LocalPeers++
+			}
+			if drain != 0 && a.drain == drain {
+				load.Late++
+			}
 		}
 		loads[at.calledAddress()] = load
 	}
 	return loads, len(all)
+}
+
+// isFloating reports whether an address is the local or the public side of a floating one.
+func (t *topology) isFloating(a netip.Addr) bool {
+	return slices.ContainsFunc(t.Floating, func(f hostaddr.Floating) bool { return f.HasLocal(a) || f.HasPublic(a) })
 }
 
 func (t *topology) findFloating(local netip.Addr) (hostaddr.Floating, bool) {

@@ -152,6 +152,9 @@ func (r *relayed) relay(b []byte, to netip.AddrPort, dontFragment bool) {
 	}
 	a.up.add(len(b))
 	s.relayed.up.add(len(b))
+	if a.activity.notePayload(b); peer.local && (target == nil || !peer.topology.isFloating(to.Addr())) {
+		a.activity.noteLocalPeer(peer, b)
+	}
 	sent := true
 	switch {
 	case target != nil:
@@ -185,6 +188,7 @@ type cachedRoute struct {
 	topology *topology
 	route    peerRoute
 	own      bool // the peer may be a relayed address of this server, which then takes precedence
+	local    bool // the peer is on this machine
 }
 
 func (r *relayed) findRoute(to netip.AddrPort) *cachedRoute {
@@ -196,6 +200,7 @@ func (r *relayed) findRoute(to netip.AddrPort) *cachedRoute {
 	if !r.mediaOnly && to.Port() >= cfg.FirstPort && to.Port() <= cfg.LastPort && r.user.realm.getPeers().AllowsAllocations(to.Addr()) {
 		route.own = t.isOwn(to.Addr()) || r.server.network.relays.find(relayKey{addr: to}) != nil || to.Addr() == r.public.Addr()
 	}
+	route.local = r.user.realm.getPeers().IsMachine(to.Addr())
 	r.lastRoute.Store(route)
 	return route
 }

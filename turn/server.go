@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -28,8 +29,10 @@ type Server struct {
 	table   table
 
 	// Changed under control.
-	rules    atomic.Pointer[Rules]
-	draining atomic.Bool
+	rules           atomic.Pointer[Rules]
+	drain           atomic.Uint64 // the number of the present drain, or 0
+	drainCount      uint64
+	hasReadyStandby func(local netip.Addr) bool // may be nil
 
 	flushLog   func()
 	smallUsage *rate.Limiter // of the lines of allocations that relayed little

@@ -16,6 +16,8 @@ import (
 // RelayCluster is the cluster of a relay that runs alone.
 type RelayCluster interface {
 	DescribeRedundancy() RelayRedundancy
+	// ListHandovers returns the floating addresses that this relay still has during a drain.
+	ListHandovers() []RelayHandover
 	// IssueToken returns a join token for another relay. The first one makes this relay a member.
 	IssueToken() (string, error)
 	// RemoveRelay returns the members that it could not tell. An error that wraps ErrNotFound means
@@ -42,7 +44,7 @@ type RelayRedundancy struct {
 
 // RelayProblem is a reason why calls might not survive.
 type RelayProblem struct {
-	Code   string `json:"code" enum:"no_floating_address,fixed_address,no_standby,unreachable,not_caught_up,other_credentials,other_rules,other_certificate,no_renewal,too_little_capacity,keepalived_stopped,address_unheld,address_duplicated,removed"`
+	Code   string `json:"code" enum:"no_floating_address,fixed_address,local_peer,no_standby,unreachable,not_caught_up,other_credentials,other_rules,other_certificate,no_renewal,too_little_capacity,keepalived_stopped,address_unheld,address_duplicated,removed"`
 	Found  string `json:"found"`
 	Remedy string `json:"remedy"`
 }
@@ -54,7 +56,28 @@ type RelayAddress struct {
 	Standbys []string `json:"standbys" nullable:"false" doc:"Relays that are ready to take its calls over."`
 	Draining []string `json:"draining,omitempty" nullable:"false" doc:"Draining relays that would take its calls over if no standby is ready."`
 	Movable  int      `json:"movable" doc:"Allocations that move with the address."`
-	Pinned   int      `json:"pinned" doc:"Allocations that end if the address moves, such as those over TCP, TLS and DTLS."`
+	Pinned   int      `json:"pinned" doc:"Allocations that carry a call and end if the address moves, such as those over TCP, TLS and DTLS."`
+	Idle     int      `json:"idle" doc:"Allocations that end if the address moves, but carry no call."`
+
+	FixedRelays int `json:"fixedRelays" doc:"Pinned allocations over UDP whose relayed address stays with the holder's machine."`
+	LocalPeers  int `json:"localPeers" doc:"Pinned allocations over UDP whose peer only the holder's machine can reach."`
+	Late        int `json:"late" doc:"Pinned allocations that were created during the holder's drain, and so do not delay the move."`
+
+	Delay RelayDelay `json:"delay,omitzero" doc:"Why the address has not moved, although its holder is draining or its owner is back."`
+}
+
+// RelayDelay is the reason why a floating address has not moved yet.
+type RelayDelay struct {
+	Found  string `json:"found"`
+	Remedy string `json:"remedy"`
+}
+
+// RelayHandover is a floating address that a draining relay still has.
+type RelayHandover struct {
+	Address   string     `json:"address" example:"203.0.113.10"`
+	Accepting bool       `json:"accepting" doc:"Whether the relay accepts new clients at the address, as it does while a standby is ready."`
+	Late      int        `json:"late" doc:"Calls that began during the drain, and that the move will end."`
+	Delay     RelayDelay `json:"delay" doc:"Why the address has not moved."`
 }
 
 // RelayMember is a relay of the cluster.

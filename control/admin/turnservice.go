@@ -26,10 +26,12 @@ type LocalRelay interface {
 
 // RelayDrain is the progress of emptying a TURN server.
 type RelayDrain struct {
-	Draining    bool `json:"draining" doc:"Whether the server redirects or refuses new allocations."`
-	Done        bool `json:"done" doc:"Whether the server is draining and has no allocation left."`
+	Draining    bool `json:"draining" doc:"Whether the server is draining. It then redirects or refuses new allocations, except at a floating address with a ready standby."`
+	Done        bool `json:"done" doc:"Whether the server is draining, has no allocation left, and accepts no new one."`
 	Allocations int  `json:"allocations" doc:"Allocations that the server still has."`
 	OverUDP     int  `json:"overUdp" doc:"Those of the allocations whose clients use plain UDP, not TCP, TLS or DTLS."`
+
+	Handovers []RelayHandover `json:"handovers,omitempty" nullable:"false" doc:"Floating addresses that the draining server still has."`
 }
 
 // RelaySecret is the use of a shared secret.
@@ -76,7 +78,13 @@ func (o operations) drainRelay(on *bool) (*oneRelayDrain, error) {
 		if on != nil {
 			relay.SetDraining(*on)
 		}
+		var handovers []RelayHandover
+		if o.cfg.RelayCluster != nil { // first, so that the count includes the last clients of an address
+			handovers = o.cfg.RelayCluster.ListHandovers()
+		}
 		if progress, running := relay.DescribeDrain(); running {
+			progress.Handovers = handovers
+			progress.Done = progress.Done && !slices.ContainsFunc(handovers, func(h RelayHandover) bool { return h.Accepting })
 			return &oneRelayDrain{progress}, nil
 		}
 	}

@@ -27,7 +27,7 @@ func AddReportedFindings(lines []doctor.Line, dir string) []doctor.Line {
 	}
 	if strings.Contains("\n"+page, "\n"+health.RelayDraining+"\n") {
 		lines = append(lines, doctor.Line{
-			Status: doctor.Warn, Check: "turn drain", Found: "the relay accepts no new allocations", Do: "to return it to service, run `sotto ctl turn drain --cancel`",
+			Status: doctor.Warn, Check: "turn drain", Found: "the relay refuses or redirects new clients, unless they call a floating address with a ready standby", Do: "to return it to service, run `sotto ctl turn drain --cancel`",
 		})
 	}
 	return MergeFindings(lines, health.ParseFaults(page))

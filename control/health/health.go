@@ -19,7 +19,7 @@ const WaitingPrefix = "waiting for the operator: "
 // DatabaseRemedy is the remedy for an unavailable database if the cause is not known.
 const DatabaseRemedy = "check that PostgreSQL runs, has a primary and accepts connections from this host; no restart is needed"
 
-// RelayDraining is the line of /readyz while TURN accepts no new allocations.
+// RelayDraining is the line of /readyz while TURN is draining.
 const RelayDraining = "turn: draining"
 
 const remedyMark = "; remedy: "

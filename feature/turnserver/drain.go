@@ -8,7 +8,7 @@ func (s *Server) SetDraining(on bool) {
 	switch server := s.server.Load(); {
 	case server == nil || !server.SetDraining(on):
 	case on:
-		s.log.Info("TURN is draining, and accepts no new allocations")
+		s.log.Info("TURN is draining")
 	default:
 		s.log.Info("TURN accepts allocations again")
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -65,12 +66,11 @@ func (s *Server) DescribeProfile() standby.Profile {
 	loads, total := server.CountFloating()
 	p := *s.profile.Load()
 	p.Allocations, p.Draining = total, server.IsDraining()
-	for _, f := range s.cfg.ListFloating() {
-		address := standby.Address{Floating: f}
+	for i, f := range s.cfg.ListFloating() {
+		address := standby.Address{Floating: f, Own: i == 0 && s.cfg.FloatingAddress != ""}
 		for _, m := range f.ListMappings() {
 			address.Held = address.Held || slices.Contains(hostaddr.ListLocal(held), m.Local)
-			address.Movable += loads[m.Local].Movable
-			address.Pinned += loads[m.Local].Pinned
+			address.AddLoad(loads[m.Local])
 		}
 		p.Addresses = append(p.Addresses, address)
 	}
@@ -83,8 +83,9 @@ func (s *Server) CountReceived() uint64 {
 	return stats.Up.Packets + stats.OffloadedUp.Packets + stats.Auth.Authenticated
 }
 
-// digestSettings returns the part of a profile that follows from the settings. It covers whatever could make
-// another relay refuse an allocation of this one.
+// digestSettings returns the part of a profile that follows from the settings. Credentials and Rules cover whatever
+// could make another relay refuse an allocation of this one. Relays of different versions compare them, so their
+// input must not change.
 func digestSettings(cfg config.TURN, seed token.Seed) *standby.Profile {
 	key := seed.Derive("turn standby").Key()
 	digest := func(values []any) string {
@@ -118,5 +119,46 @@ func digestSettings(cfg config.TURN, seed token.Seed) *standby.Profile {
 		rules = append(rules, sorted(r.Serves), sorted(r.AllowPeers), sorted(r.DenyPeers), r.Allocations, r.UserAllocations)
 	}
 	slices.Sort(members)
-	return &standby.Profile{Credentials: digest(credentials), CredentialMembers: members, Rules: digest(rules), Limit: cfg.Allocations}
+	settings := map[string]string{}
+	for key, value := range listCommonSettings(cfg) {
+		settings[key] = digest([]any{key, value})
+	}
+	return &standby.Profile{Credentials: digest(credentials), CredentialMembers: members, Rules: digest(rules), Settings: settings, Limit: cfg.Allocations}
+}
+
+// listCommonSettings returns the keys that a relay and its standby should have in common, each with its value in
+// a canonical form. That is every key that is not excluded here, so a new one cannot be forgotten.
+func listCommonSettings(cfg config.TURN) map[string]string {
+	settings := map[string]string{}
+	add := func(table string, values map[string]any, excluded ...string) {
+		for key, value := range values {
+			list, isList := value.([]any)
+			if !isList {
+				list = []any{value}
+			}
+			var texts []string
+			for _, item := range list {
+				texts = append(texts, fmt.Sprint(item))
+			}
+			if slices.Sort(texts); !slices.Contains(excluded, key) && key != "users" && key != "secrets" {
+				settings[table+key] = fmt.Sprintf("%q", slices.Compact(texts))
+			}
+		}
+	}
+	listPorts := func(main string, additional []string) (ports []any) {
+		for _, address := range append([]string{main}, additional...) {
+			_, port, _ := net.SplitHostPort(address) // empty without TLS
+			ports = append(ports, port)
+		}
+		return ports
+	}
+	values := cfg.ListValues()
+	realms, _ := values["realms"].([]any)
+	for i, realm := range realms {
+		table, _ := realm.(map[string]any)
+		add("turn.realms."+cfg.Realms[i].Name+".", table)
+	}
+	values["listen"], values["tls_listen"] = listPorts(cfg.Listen, cfg.AdditionalListen), listPorts(cfg.TLSListen, cfg.AdditionalTLSListen)
+	add("turn.", values, append([]string{"enabled", "shared_ports", "realm", "realms", "allocations", "additional_listen", "additional_tls_listen"}, config.TURNMachineKeys...)...)
+	return settings
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/net/ethtool"
 	"github.com/sotto-edge/sotto/test/lab/must"
+	"github.com/sotto-edge/sotto/test/lab/relaylab"
 	"github.com/sotto-edge/sotto/test/turntest"
 )
 
@@ -44,11 +45,12 @@ func TestRelayKeepsBrowserCalls(t *testing.T) {
 	must.Get(tryRun(exec.Command("go", "run", "-C", checkout+"/deploy/dist", ".", "-arch", runtime.GOARCH, "-programs", "sotto-turn",
 		"-version", laterVersion, "-out", filepath.Join(shared, "later"))))(t)
 	pairs := []*relayPair{bootRelayPair(t, shared, "tcx", 0), bootRelayPair(t, shared, "batch", 1)}
-	wire, chromium, firefox := startCapture(t), startChromium(t), startFirefox(t)
+	site := relaylab.Site{Address: bridgeAddress}
+	wire, chromium, firefox := startCapture(t), site.StartChromium(t), site.StartFirefox(t)
 	var legs callLegs
 	for _, first := range pairs {
 		for _, second := range pairs {
-			legs = append(legs, startCall(&callLeg{browser: chromium, relay: first}, &callLeg{browser: firefox, relay: second}, len(legs))...)
+			legs = append(legs, startCall(&callLeg{t: t, Browser: chromium, relay: first}, &callLeg{t: t, Browser: firefox, relay: second}, len(legs))...)
 		}
 	}
 	legs.awaitAudio()
@@ -77,10 +79,10 @@ func TestRelayKeepsBrowserCalls(t *testing.T) {
 	var savedExpiry time.Time // by which the awaited allocations would have ended without a refresh
 	for _, l := range legs {
 		renewals := []uint16{permissionSuccess}
-		if l.browser == chromium {
+		if l.Browser == chromium {
 			renewals = []uint16{channelBindSuccess}
 		}
-		if l.browser == chromium || os.Getenv(hourVariable) != "" {
+		if l.Browser == chromium || os.Getenv(hourVariable) != "" {
 			renewals = append(renewals, refreshSuccess)
 			if l.allocation.Expires.After(savedExpiry) {
 				savedExpiry = l.allocation.Expires
@@ -104,7 +106,7 @@ func TestRelayKeepsBrowserCalls(t *testing.T) {
 		}
 	}
 	for _, l := range legs { // the release is a Refresh request too
-		l.do(nil, "hangUp", l.call)
+		l.Do(nil, "hangUp", l.call)
 		wire.awaitMore(t, beforeEnd, l.describeResponse(refreshSuccess), time.Now().Add(must.Timeout), func() {})
 	}
 }
@@ -185,7 +187,8 @@ func (p *relayPair) failBack() {
 
 // callLeg is one browser's side of a call.
 type callLeg struct {
-	*browser
+	*relaylab.Browser
+	t          *testing.T
 	relay      *relayPair
 	call       string
 	tone       float64 // that it sends, in Hz
@@ -208,20 +211,20 @@ func startCall(caller, callee *callLeg, index int) callLegs {
 		username, mac := fmt.Sprint(time.Now().Add(24*time.Hour).Unix(), ":", l.getUser()), hmac.New(sha1.New, []byte(turntest.Secret))
 		mac.Write([]byte(username))
 		server := map[string]string{"urls": "turn:" + l.relay.address + "?transport=udp", "username": username, "credential": base64.StdEncoding.EncodeToString(mac.Sum(nil))}
-		l.do(&description, "start", l.call, server, l.tone, description)
+		l.Do(&description, "start", l.call, server, l.tone, description)
 	}
-	caller.do(nil, "accept", caller.call, description)
+	caller.Do(nil, "accept", caller.call, description)
 	return legs
 }
 
-func (l *callLeg) getUser() string { return l.name + "-" + l.call }
+func (l *callLeg) getUser() string { return l.Name + "-" + l.call }
 
 func (l *callLeg) describeResponse(messageType uint16) captured {
 	return captured{l.allocation.Client, l.relay.address + ":3478", messageType}
 }
 
 func (l *callLeg) listen() (r reception) {
-	if l.do(&r, "listen", l.call); r.State == "failed" {
+	if l.Do(&r, "listen", l.call); r.State == "failed" {
 		l.t.Fatalf("%s: ICE has failed", l.getUser())
 	}
 	return r
@@ -277,7 +280,7 @@ func (legs callLegs) checkAllocations() {
 		}
 		l.allocation = a
 		engine := "server"
-		if l.name == "Chromium" && l.relay != l.other.relay {
+		if l.Name == "Chromium" && l.relay != l.other.relay {
 			engine = l.relay.engine
 		}
 		must.Eventually(l.t, func() error {

@@ -576,6 +576,7 @@ func TestKeepalivedMovesTheAddress(t *testing.T) {
 	late.awaitFlow()
 
 	overTCP := p.startCall("tcp", floating, "cy")
+	overTCP.awaitFlow()
 	p.active.Ctl("turn", "drain")
 	expectStay(p.active, p.standby, "although a call over TCP cannot follow")
 	must.Succeed(t, overTCP.Conn().Close())

@@ -30,5 +30,10 @@ func describeStandby(lines []doctor.Line, dir string) []doctor.Line {
 		}
 		lines = append(lines, line)
 	}
+	for _, a := range status.Addresses {
+		if a.Delay.Found != "" {
+			lines = append(lines, doctor.Line{Status: doctor.Warn, Check: relaycluster.Subject, Found: a.Address + " has not moved, because " + a.Delay.Found, Do: a.Delay.Remedy})
+		}
+	}
 	return lines
 }

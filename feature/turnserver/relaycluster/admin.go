@@ -37,7 +37,19 @@ func (c *Cluster) DescribeRedundancy() admin.RelayRedundancy {
 	for i, p := range status.Problems {
 		status.Problems[i].Remedy = c.cfg.Edition.RenameCommands(p.Remedy)
 	}
+	for i, a := range status.Addresses {
+		status.Addresses[i].Delay.Remedy = c.cfg.Edition.RenameCommands(a.Delay.Remedy)
+	}
 	return status
+}
+
+// ListHandovers implements admin.RelayCluster.
+func (c *Cluster) ListHandovers() []admin.RelayHandover {
+	handovers := c.replicator.ListHandovers()
+	for i, h := range handovers {
+		handovers[i].Delay.Remedy = c.cfg.Edition.RenameCommands(h.Delay.Remedy)
+	}
+	return handovers
 }
 
 // listFaults leaves out the problems that the operator has chosen, such as having no standby.
@@ -46,7 +58,7 @@ func (c *Cluster) listFaults(context.Context) []health.Fault {
 	grace := faultGrace
 	for _, p := range c.DescribeRedundancy().Problems {
 		switch p.Code {
-		case standby.NoFloatingAddress, standby.NoStandby, standby.FixedAddress:
+		case standby.NoFloatingAddress, standby.NoStandby, standby.FixedAddress, standby.LocalPeer:
 			continue
 		case standby.OtherCredentials, standby.OtherRules:
 			grace = 0 // only the operator can end this, and has just reloaded

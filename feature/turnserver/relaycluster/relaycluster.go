@@ -96,6 +96,7 @@ func Open(cfg Config) *Cluster {
 		Name: string(name), Store: cfg.Relay.GetRecords(), Describe: c.describeProfile, CountReceived: cfg.Relay.CountReceived, ListPeers: c.listPeers,
 		IsStopping: cfg.Relay.GetRunning().IsStopping, AgreementFile: filepath.Join(c.dir, "agreed-settings.json"), Log: cfg.Log,
 	})
+	cfg.Relay.GetRunning().SetStandbyCheck(c.replicator.HasReadyStandby)
 	if n := c.node.Load(); n != nil && !c.isRemoved() {
 		if err := c.serve(n); err != nil {
 			c.failure.Store(&err)

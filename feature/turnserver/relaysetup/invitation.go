@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/pelletier/go-toml/v2"
-
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/keepalived"
@@ -47,11 +45,6 @@ func ReadInvitation(r io.Reader) (in Invitation, _ error) {
 	return in, err
 }
 
-// machineKeys are the keys of [turn] that describe one machine, and so are not copied.
-var machineKeys = []string{
-	"engine", "guard", "relay_addresses", "nat_discovery_port", "alternate_servers", "tls_alternate_servers", "floating_address", "standby_for",
-}
-
 // applyInvitation copies the settings that differ. p.relay has the present ones.
 func (p *plan) applyInvitation(in Invitation) error {
 	own, wanted := p.relay.TURN, in.TURN
@@ -66,9 +59,9 @@ func (p *plan) applyInvitation(in Invitation) error {
 		wanted.Allocations = max(wanted.Allocations, own.Allocations) // a standby may need more
 	}
 	adaptListeners(&wanted, own, hostaddr.ListLocal(p.relay.TURN.ListFloating())[0])
-	have, want := listValues(own), listValues(wanted)
+	have, want := own.ListValues(), wanted.ListValues()
 	for _, key := range slices.Sorted(maps.Keys(want)) {
-		if !slices.Contains(machineKeys, key) && !reflect.DeepEqual(have[key], want[key]) {
+		if !slices.Contains(config.TURNMachineKeys, key) && !reflect.DeepEqual(have[key], want[key]) {
 			p.setValue("turn."+key+"_file", nil)
 			p.setValue("turn."+key, want[key])
 		}
@@ -135,11 +128,4 @@ func adaptListeners(wanted *config.TURN, own config.TURN, floating netip.Addr) {
 	wanted.Listen, wanted.TLSListen = adapt(wanted.Listen, own.Listen), adapt(wanted.TLSListen, own.TLSListen)
 	wanted.AdditionalListen = adaptAll(wanted.Listen, wanted.AdditionalListen, own.AdditionalListen)
 	wanted.AdditionalTLSListen = adaptAll(wanted.TLSListen, wanted.AdditionalTLSListen, own.AdditionalTLSListen)
-}
-
-// listValues returns the keys of [turn] with their values.
-func listValues(cfg config.TURN) (values map[string]any) {
-	text, _ := toml.Marshal(cfg) // cannot fail for this type, and neither can reading it
-	_ = toml.Unmarshal(text, &values)
-	return values
 }

@@ -71,7 +71,7 @@ users = ["bob:a-password"]
 	want.Enabled, want.Engine, want.RelayAddresses, want.Allocations = true, config.EngineAuto, nil, 30000
 	want.FloatingAddress, want.StandbyFor = "", []string{"198.18.0.101", "198.18.0.100"}
 	want.Listen, want.AdditionalListen = "198.18.0.101:3480", []string{":443"}
-	if diff := gocmp.Diff(listValues(want), listValues(got.TURN)); diff != "" || got.Server.URL != "https://turn.example.org" {
+	if diff := gocmp.Diff(want.ListValues(), got.TURN.ListValues()); diff != "" || got.Server.URL != "https://turn.example.org" {
 		t.Errorf("server.url %q, and (-want +got):\n%s", got.Server.URL, diff)
 	}
 }

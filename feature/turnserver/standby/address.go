@@ -29,6 +29,7 @@ func (r *Replicator) describe() Profile {
 	for i, a := range self.Addresses {
 		self.Addresses[i].Probed = time.Since(r.probedAt[a.Floating]) < probeWindow
 	}
+	r.self = self
 	return self
 }
 
@@ -41,8 +42,7 @@ func findLocal(self Profile, local netip.Addr) (Address, error) {
 	return Address{}, fmt.Errorf("%s is in neither turn.floating_address nor turn.standby_for", local)
 }
 
-// CheckHold returns an error if this relay should give up a floating address. A draining relay does so only
-// when another one is ready for every call at the address.
+// CheckHold returns an error if this relay should give up a floating address. See planHandover for a drain.
 func (r *Replicator) CheckHold(local netip.Addr) error {
 	self := r.describe()
 	own, err := findLocal(self, local)
@@ -52,13 +52,11 @@ func (r *Replicator) CheckHold(local netip.Addr) error {
 	r.mu.Lock()
 	r.probedAt[own.Floating], own.Probed = time.Now(), true
 	r.mu.Unlock()
-	if !self.Draining || !own.Held || own.Pinned > 0 || r.isRankingStale() {
+	if !self.Draining || !own.Held {
 		return nil
 	}
-	for _, peer := range r.listConnected() {
-		if _, ok := peer.findAddress(own.Floating); ok && !peer.Draining && len(r.compare(own, self, peer, thisRelay).listObstacles()) == 0 {
-			return fmt.Errorf("this relay is draining, and %s is ready for its calls", peer.name)
-		}
+	if successor, _ := r.planHandover(own, self, r.listConnected()); successor != "" {
+		return fmt.Errorf("this relay is draining, and %s is ready for its calls", successor)
 	}
 	return nil
 }
@@ -137,9 +135,10 @@ func (r *Replicator) CheckPreference(local netip.Addr) error {
 	err = errors.New("the relay that has the address is not reachable")
 	for _, peer := range connected {
 		if theirs, _ := peer.findAddress(own.Floating); theirs.Held {
-			if err = r.compare(theirs, self, peer, otherRelay).checkFailback(); err != nil {
-				break
+			if delay := r.compare(theirs, self, peer, otherRelay).findFailbackDelay(); delay.Found != "" {
+				return errors.New(delay.Found)
 			}
+			err = nil
 		}
 	}
 	return err

@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -11,6 +12,7 @@ import (
 const (
 	NoFloatingAddress = "no_floating_address"
 	FixedAddress      = "fixed_address"
+	LocalPeer         = "local_peer"
 	NoStandby         = "no_standby"
 	Unreachable       = "unreachable"
 	NotCaughtUp       = "not_caught_up"
@@ -74,15 +76,29 @@ func (r *Replicator) Assess() admin.RelayRedundancy {
 		default:
 			problems = append(problems, newProblem(NoStandby, "on another machine, run `ssh THIS-RELAY sotto-turn setup invite | sotto-turn setup join`", "%s has no standby", own.Floating))
 		}
-		add(problems...)
-		out.Addresses, out.Survives = append(out.Addresses, address), out.Survives && isCovered
-		fixed -= own.Movable + own.Pinned
+		add(slices.Concat(problems, listPinningProblems(address))...)
+		out.Addresses, out.Survives = append(out.Addresses, address), out.Survives && isCovered && address.LocalPeers+address.FixedRelays == 0
+		fixed -= own.Movable + own.Pinned + own.Idle
 	}
 	if fixed > 0 {
 		out.Survives = false
 		add(newProblem(FixedAddress, "point the DNS name and the clients' URLs at the floating address", "this machine's own address, which cannot move, has %s", formatAllocations(fixed)))
 	}
 	return out
+}
+
+// listPinningProblems returns why a move of an address would end calls over UDP.
+func listPinningProblems(a admin.RelayAddress) (problems []admin.RelayProblem) {
+	if a.LocalPeers > 0 {
+		problems = append(problems, newProblem(LocalPeer,
+			"in turn.allow_peers of all relays, name the media server's address instead of self, and let the server offer no floating address",
+			"a move of %s would end %s to a media server on the machine of %s", a.Address, formatCalls(a.LocalPeers), a.Holder))
+	}
+	if a.FixedRelays > 0 {
+		problems = append(problems, newProblem(FixedAddress, "put an IPv4 and an IPv6 address in turn.floating_address",
+			"a move of %s would end %s that %s relays from its own address", a.Address, formatCalls(a.FixedRelays), a.Holder))
+	}
+	return problems
 }
 
 // listRenewalProblems returns a problem if this relay's ACME orders fail while another relay gets the challenges.
@@ -106,15 +122,20 @@ func listRenewalProblems(self Profile, connected []peerState) []admin.RelayProbl
 // they are caught up.
 func (r *Replicator) assessAddress(own Address, self Profile, connected []peerState) (out admin.RelayAddress, problems []admin.RelayProblem) {
 	out = admin.RelayAddress{Address: own.Floating.String(), Standbys: []string{}}
-	if own.Held {
-		out.Holder, out.Movable, out.Pinned = r.cfg.Name, own.Movable, own.Pinned
+	setHolder := func(name string, a Address) {
+		out.Holder, out.Movable, out.Pinned, out.Idle = name, a.Movable, a.Pinned, a.Idle
+		out.FixedRelays, out.LocalPeers, out.Late = a.FixedRelays, a.LocalPeers, a.Late
 	}
+	if own.Held {
+		setHolder(r.cfg.Name, own)
+	}
+	out.Delay = r.explainDelay(own, self, connected)
 	// A draining relay does not go first in an election, so it counts only if no unready one could win.
 	var draining []string
 	hasUnready := r.hasUnreachableSharer(connected)
 	consider := func(t takeover) {
 		obstacles := t.listObstacles()
-		problems = slices.Concat(problems, obstacles, t.compareCertificates())
+		problems = slices.Concat(problems, obstacles, t.compareSettings(), t.compareCertificates())
 		switch {
 		case len(obstacles) > 0:
 			hasUnready = true
@@ -125,12 +146,14 @@ func (r *Replicator) assessAddress(own Address, self Profile, connected []peerSt
 		}
 	}
 	for _, peer := range connected {
-		switch theirs, isShared := peer.findAddress(own.Floating); {
+		theirs, isShared := peer.findAddress(own.Floating)
+		out.Delay = cmp.Or(out.Delay, theirs.Delay)
+		switch {
 		case theirs.Held && out.Holder != "":
 			problems = append(problems, newProblem(AddressDuplicated, "let VRRP (IP protocol 112) pass between the relays, or remove the address from one",
 				"both %s and %s have %s", out.Holder, peer.name, own.Floating))
 		case theirs.Held:
-			out.Holder, out.Movable, out.Pinned = peer.name, theirs.Movable, theirs.Pinned
+			setHolder(peer.name, theirs)
 			consider(r.compare(theirs, self, peer, otherRelay))
 		case isShared && own.Held:
 			consider(r.compare(own, self, peer, thisRelay))
@@ -162,4 +185,11 @@ func formatAllocations(count int) string {
 		return "1 allocation"
 	}
 	return fmt.Sprint(count, " allocations")
+}
+
+func formatCalls(count int) string {
+	if count == 1 {
+		return "1 call"
+	}
+	return fmt.Sprint(count, " calls")
 }

@@ -50,7 +50,7 @@ type rules struct {
 var defaultRules = rules{allocations: 100, userAllocations: 20, permissions: 64}
 
 func (r rules) convert() turn.Rules {
-	cfg := auth.Config{Realm: realm, NonceSecret: auth.NewSecret("the seed"), Users: []auth.User{{Name: "nobody", Password: auth.NewSecret("unused")}}}
+	cfg := auth.Config{Realm: realm, NonceSecret: auth.NewSecret("the seed"), Users: []auth.User{{Name: visitorUser, Password: auth.NewSecret(visitorPassword)}}}
 	for i, c := range credentials {
 		switch {
 		case r.removed[i]:

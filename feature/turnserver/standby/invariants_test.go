@@ -54,6 +54,9 @@ func (sim *simulation) lowerBounds() {
 func (m *machine) listServed() {
 	m.served = map[*allocation]turn.Allocation{}
 	for _, shown := range m.server.Allocations() {
+		if shown.User == visitorUser {
+			continue
+		}
 		i := slices.IndexFunc(m.sim.allocations, func(a *allocation) bool { return a.id == shown.ID })
 		if i < 0 || m.sim.allocations[i].relayed != shown.Relayed || m.sim.allocations[i].client.user != shown.User {
 			m.sim.t.Fatalf("%s serves %+v, which no client has allocated", m.name, shown)
@@ -121,7 +124,7 @@ func (m *machine) mayWithhold(a *allocation) bool {
 // checkMissing checks that a machine with the address has a reason to lack an allocation.
 func (m *machine) checkMissing(a *allocation) {
 	ofUser, ofClient := m.countServed(a.client)
-	isFull := ofUser >= m.rules.userAllocations || ofClient >= m.rules.allocations-len(m.served) // or over the fair share
+	isFull := ofUser >= m.rules.userAllocations || ofClient >= m.rules.allocations-len(m.served)-m.countVisitors() // or over the fair share
 	if m.mustServe(a) {
 		if m.rules.admits(a.client) && !isFull {
 			m.sim.t.Fatalf("%s has lost %s: %+v", m.name, m.sim.nameAllocation(a), m.store.Stats())

@@ -59,6 +59,8 @@ type process struct {
 	listener   *listener
 	attached   io.Closer
 
+	streamListeners map[turn.Transport]streamListener
+
 	// Under the machine's lock.
 	relayed map[netip.AddrPort]*relayedSocket
 	flows   map[turn.Flow]bool
@@ -76,7 +78,7 @@ func (m *machine) start() {
 	must.Succeed(sim.t, os.WriteFile(p.path, m.image, 0o600))
 	p.store = records.Open(records.Config{Path: p.path})
 	cfg := turn.Config{
-		Rules: m.rules.convert(), Relay4: m.own, FirstPort: firstPort, LastPort: firstPort + portCount - 1, Records: p.store,
+		Rules: m.rules.convert(), Relay4: m.own, FirstPort: firstPort, LastPort: firstPort + portCount + visitorPortCount, Records: p.store,
 		ListenPeers: func(at netip.AddrPort) (net.PacketConn, error) { return m.bind(p, at) },
 	}
 	if sim.offloads {
@@ -92,13 +94,29 @@ func (m *machine) start() {
 	p.replicator = standby.New(standby.Config{
 		Name: m.name, Store: p.store, ListPeers: func() []string { return peers }, Log: slog.New(slog.DiscardHandler),
 		IsStopping: p.server.IsStopping,
-		Describe:   func() standby.Profile { return standby.Profile{Addresses: []standby.Address{{Floating: floating}}} },
+		Describe:   func() standby.Profile { return m.describe(p) },
 	})
+	p.server.SetStandbyCheck(p.replicator.HasReadyStandby)
 	m.process, m.served = p, nil
 	for a := range m.memory {
 		m.memory.edit(a, func(k *knowledge) { k.hasRefused = false })
 	}
 	m.applyAddress()
+}
+
+func (m *machine) describe(p *process) standby.Profile {
+	loads, total := p.server.CountFloating()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	address := standby.Address{Floating: floating, Held: m.hasAddress}
+	address.AddLoad(loads[serverAddress.Addr()])
+	return standby.Profile{Addresses: []standby.Address{address}, Rules: fmt.Sprint(m.rules), Allocations: total, Limit: m.rules.allocations, Draining: p.server.IsDraining()}
+}
+
+func (m *machine) setRules(r rules) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.rules = r
 }
 
 // applyAddress tells the server whether the machine has the floating address, and opens or closes its port there.
@@ -111,7 +129,7 @@ func (m *machine) applyAddress() {
 	switch {
 	case held && m.listener == nil:
 		m.listener = &listener{m, m.process, make(chan datagram, 1024), make(chan struct{})}
-		m.attached = must.Get(m.server.Attach([]turn.Socket{m.listener}, nil))(m.sim.t)
+		m.attached = must.Get(m.server.Attach([]turn.Socket{m.listener}, m.openStreamListeners()))(m.sim.t)
 	case !held && m.listener != nil:
 		must.Succeed(m.sim.t, m.attached.Close())
 		m.listener, m.served = nil, nil

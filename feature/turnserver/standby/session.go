@@ -243,7 +243,7 @@ func (s *session) sendRecords(ctx context.Context, shared []hostaddr.Floating) e
 func (s *session) sendStatuses(ctx context.Context, sent func()) error {
 	r := s.replicator
 	for {
-		changed, out := s.statusBell.Wait(), &status{Profile: r.describe()}
+		changed, out := s.statusBell.Wait(), &status{Profile: r.describeWithDelays()}
 		r.mu.Lock()
 		out.Current, out.Stamp, out.After = s.isCurrent(), time.Since(s.start), s.convertTime(time.Now())
 		if s.last != nil && s.last.Profile.Credentials == out.Profile.Credentials {

@@ -21,7 +21,7 @@ var (
 )
 
 const (
-	stepCount = 150
+	stepCount = 175
 	// settleTime suffices to write the files, and to pass a change on through two links.
 	settleTime = 50 * time.Millisecond
 )
@@ -29,7 +29,8 @@ const (
 // TestSimulatedRelays drives real servers, stores and replicators through random steps (steps_test.go), and
 // compares them with a model after each (invariants_test.go). A third of the steps follow at once, before the
 // last change is saved or sent. The model has only what clients and the operator were told, and the least
-// that each relay has learned (A10, C14).
+// that each relay has learned (A10, C14). While a relay is ready, a new call must succeed and a drain must finish
+// (drain_test.go).
 //
 // The seed decides the steps, but not the order of goroutines. Repeat one with -seed N -seeds 1 -count 20.
 func TestSimulatedRelays(t *testing.T) {
@@ -45,7 +46,10 @@ func TestSimulatedRelays(t *testing.T) {
 		})
 	}
 	t.Logf("seeds %d to %d: %v", *firstSeed, *firstSeed+count-1, seen)
-	for _, event := range []string{"survivals", "packets", "refusals", "moves", "terminations", "interrupted replays", "steps with two holders"} {
+	for _, event := range []string{
+		"survivals", "packets", "refusals", "moves", "terminations", "interrupted replays", "steps with two holders",
+		"calls during a drain", "delayed handovers", "handovers with idle allocations",
+	} {
 		if count >= 10 && seen[event] <= 0 && !t.Failed() {
 			t.Errorf("the simulation has had no %s", event)
 		}
@@ -63,6 +67,9 @@ type simulation struct {
 	allocations []*allocation // all that there have been
 	history     strings.Builder
 	seen        map[string]int // what the checks have covered
+
+	idleVisitors []*visitor
+	visitorCount uint16
 }
 
 func newSimulation(t *testing.T, seed uint64, seen map[string]int) *simulation {

@@ -18,8 +18,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/turn"
 	"github.com/sotto-edge/sotto/turn/records"
 )
 
@@ -37,6 +39,9 @@ type Profile struct {
 	// Credentials and Rules are digests of the settings on which the replay of a record depends.
 	Credentials string `json:"credentials"`
 	Rules       string `json:"rules"`
+	// Settings has a digest of each key that relays should have in common, also of those on which no replay
+	// depends. Only the keys that both relays know are compared. Version 1.3.0 sends none.
+	Settings map[string]string `json:"settings,omitempty"`
 	// CredentialMembers has a digest of each realm, secret and user in Credentials, sorted. It is not sent.
 	CredentialMembers []string `json:"-"`
 	// CertificateNames is empty without TLS, and for a self-signed certificate.
@@ -62,14 +67,29 @@ const (
 	RenewalOverdue // failing, and the certificate expires soon
 )
 
-// Address is a floating address in a relay's settings. The counts are those of turn.FloatingLoad.
+// Address is a floating address in a relay's settings. The counts are those of [turn.FloatingLoad]. Version 1.3.0
+// sends only Movable and Pinned, and counts its idle allocations as pinned.
 type Address struct {
 	Floating hostaddr.Floating `json:"floating"`
-	Held     bool              `json:"held,omitempty"`
-	Movable  int               `json:"movable,omitempty"`
-	Pinned   int               `json:"pinned,omitempty"`
+	// Own says that this is the relay's turn.floating_address, which it takes back. It is not sent.
+	Own         bool `json:"-"`
+	Held        bool `json:"held,omitempty"`
+	Movable     int  `json:"movable,omitempty"`
+	Pinned      int  `json:"pinned,omitempty"`
+	Idle        int  `json:"idle,omitempty"`
+	FixedRelays int  `json:"fixedRelays,omitempty"`
+	LocalPeers  int  `json:"localPeers,omitempty"`
+	Late        int  `json:"late,omitempty"`
 	// Probed says that keepalived or its like asks whether the relay may hold the address. The Replicator sets it.
 	Probed bool `json:"probed,omitempty"`
+	// Delay says why a move that this relay wants has not happened. The Replicator sets it for other relays.
+	Delay admin.RelayDelay `json:"delay,omitzero"`
+}
+
+// AddLoad adds the allocations at one family of the address.
+func (a *Address) AddLoad(load turn.FloatingLoad) {
+	a.Movable, a.Pinned, a.Idle = a.Movable+load.Movable, a.Pinned+load.Pinned, a.Idle+load.Idle
+	a.FixedRelays, a.LocalPeers, a.Late = a.FixedRelays+load.FixedRelays, a.LocalPeers+load.LocalPeers, a.Late+load.Late
 }
 
 func (p Profile) findAddress(f hostaddr.Floating) (Address, bool) {
@@ -128,6 +148,7 @@ type Replicator struct {
 	lostAt    map[string]time.Time            // when the last session with a relay ended
 	probedAt  map[hostaddr.Floating]time.Time // the last call of CheckHold
 	readyAt   map[hostaddr.Floating]time.Time // when CheckReadiness last found no obstacle; absent if it has found one since
+	self      Profile                         // the last result of describe
 	stats     Stats
 	received  uint64    // the last result of Config.CountReceived
 	activeAt  time.Time // when it last differed

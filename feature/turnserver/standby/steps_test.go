@@ -34,6 +34,9 @@ var steps = []struct {
 	{12, (*simulation).moveAddress},
 	{3, (*simulation).partition},
 	{3, (*simulation).heal},
+	{3, (*simulation).toggleDrain},
+	{8, (*simulation).placeCall},
+	{4, (*simulation).handOver},
 }
 
 // pickServed returns a machine and one of its allocations, or nil.
@@ -282,7 +285,7 @@ func (sim *simulation) changeRules() {
 	}
 	for _, m := range targets {
 		sim.log("%s gets the rules %+v", m.name, r)
-		if m.rules = r; m.process != nil {
+		if m.setRules(r); m.process != nil {
 			m.reload()
 			time.Sleep(time.Microsecond)
 			sim.check()

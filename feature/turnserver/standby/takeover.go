@@ -1,7 +1,6 @@
 package standby
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,7 +64,7 @@ func (t takeover) listCallObstacles() (problems []admin.RelayProblem) {
 		add(OtherCredentials, t.formatCopy(t.credentialsEditor), "%s and %s have different secrets, users or realms", t.holderName, name)
 	}
 	if t.rulesEditor != neitherRelay {
-		add(OtherRules, t.formatCopy(t.rulesEditor), "%s and %s have different ports, access rules or quotas", t.holderName, name)
+		add(OtherRules, t.formatCopy(t.rulesEditor), "%s and %s have different ports, access rules or quotas%s", t.holderName, name, t.formatKeys(" in "))
 	}
 	if room := t.candidate.Limit - t.candidate.Allocations; room < t.address.Movable {
 		add(TooLittleCapacity, "raise turn.allocations on "+name, "%s has too little room for the allocations at %s", name, t.address.Floating)
@@ -76,10 +75,10 @@ func (t takeover) listCallObstacles() (problems []admin.RelayProblem) {
 	return problems
 }
 
-// checkFailback returns why this relay, the candidate, should not take its address back. It stays away to protect
+// findFailbackDelay returns why this relay, the candidate, should not take its address back. It stays away to protect
 // newer settings, and calls that it might refuse. Pinned calls yield only to an overdue renewal of its certificate,
 // and to credentials that it has added, once the holder has lacked those for mismatchGrace.
-func (t takeover) checkFailback() error {
+func (t takeover) findFailbackDelay() admin.RelayDelay {
 	isIdle, hasNewerCredentials := t.address.Movable+t.address.Pinned == 0, t.credentialsEditor == thisRelay
 	hasOnlyAdded := hasNewerCredentials && t.agreed.isExtendedBy(t.candidate)
 	for _, p := range t.listCallObstacles() {
@@ -93,13 +92,38 @@ func (t takeover) checkFailback() error {
 			isOutweighed = isIdle
 		}
 		if !isOutweighed {
-			return errors.New(p.Found)
+			return admin.RelayDelay{Found: p.Found, Remedy: p.Remedy}
 		}
 	}
 	if t.address.Pinned > 0 && !(hasOnlyAdded && t.isMismatchOld) && t.candidate.Renewal != RenewalOverdue {
-		return fmt.Errorf("%s has %s that cannot move", t.holderName, formatAllocations(t.address.Pinned))
+		return describePinnedDelay(t.holderName, t.address.Pinned)
 	}
-	return nil
+	return admin.RelayDelay{}
+}
+
+// formatKeys returns the keys in which the two relays differ, after a prefix, or "" if it knows of none.
+func (t takeover) formatKeys(prefix string) string {
+	var keys []string
+	for key, digest := range t.holder.Settings {
+		if other, ok := t.candidate.Settings[key]; ok && other != digest {
+			keys = append(keys, key)
+		}
+	}
+	if len(keys) == 0 {
+		return ""
+	}
+	slices.Sort(keys)
+	return prefix + strings.Join(keys, ", ")
+}
+
+// compareSettings returns a problem if the relays differ only in keys on which no replay depends, such as a
+// bandwidth limit. That is no obstacle, because the calls would go on.
+func (t takeover) compareSettings() []admin.RelayProblem {
+	found := t.formatKeys(t.holderName + " and " + t.candidateName + " have different values of ")
+	if found == "" || t.rulesEditor != neitherRelay {
+		return nil
+	}
+	return []admin.RelayProblem{{Code: OtherRules, Found: found, Remedy: t.formatCopy(bothRelays)}}
 }
 
 // compareCertificates returns a problem if the candidate would refuse new calls over TLS. That is no

@@ -114,7 +114,13 @@ func (r *Relay) Configure(pairs ...any) {
 // Start starts the relay, and waits until it serves.
 func (r *Relay) Start() {
 	r.t.Helper()
-	r.Process = lab.StartProcess(r.t, r.Namespace, exec.Command(lab.Program(r.t, "sotto-turn"), "serve", "--admin", "--config", r.File))
+	r.StartProgram(lab.Program(r.t, "sotto-turn"))
+}
+
+// StartProgram is Start for another build of sotto-turn.
+func (r *Relay) StartProgram(program string) {
+	r.t.Helper()
+	r.Process = lab.StartProcess(r.t, r.Namespace, exec.Command(program, "serve", "--admin", "--config", r.File))
 	r.Process.AwaitOutput(r.t, "msg=serving")
 }
 

@@ -1,6 +1,7 @@
 package turnctl
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 const drainPollInterval = 500 * time.Millisecond
 
 type turnDrain struct {
-	Wait    bool          `xor:"action" help:"Return only when no allocation is left."`
+	Wait    bool          `xor:"action" help:"Return only when no allocation is left, and any floating address with a ready standby has moved."`
 	Cancel  bool          `xor:"action" help:"Accept allocations again."`
 	Timeout time.Duration `help:"Fail if --wait takes longer than this; the drain itself goes on. 0 means no limit." default:"0"`
 }
@@ -32,7 +33,7 @@ func (v turnDrain) Run(c *ctl.Client) error {
 	if v.Cancel {
 		method = http.MethodDelete
 	}
-	var shown admin.RelayDrain
+	var shown []byte
 	for began := time.Now(); ; method = http.MethodGet {
 		response, err := client.Do(method, "/admin/v1/turn/drain", nil)
 		if err != nil {
@@ -42,12 +43,12 @@ func (v turnDrain) Run(c *ctl.Client) error {
 		if err := json.Unmarshal(response, &d); err != nil {
 			return fmt.Errorf("ctl: cannot decode the response: %w", err)
 		}
-		if isNew := method != http.MethodGet || d != shown; isNew && c.JSON {
+		if isNew := !bytes.Equal(response, shown); isNew && c.JSON {
 			_, err = c.Stdout.Write(response)
 		} else if isNew {
 			_, err = fmt.Fprintln(c.Stdout, describeDrain(d))
 		}
-		switch shown = d; {
+		switch shown = response; {
 		case err != nil || d.Done || !v.Wait:
 			return err
 		case !d.Draining:
@@ -66,5 +67,17 @@ func describeDrain(d admin.RelayDrain) string {
 	case d.Done:
 		return "the relay is empty and can be stopped"
 	}
-	return fmt.Sprintf("the relay is draining: allocations %d (over UDP %d; over TCP, TLS or DTLS %d)", d.Allocations, d.OverUDP, d.Allocations-d.OverUDP)
+	text := fmt.Sprintf("the relay is draining: allocations %d (over UDP %d; over TCP, TLS or DTLS %d)", d.Allocations, d.OverUDP, d.Allocations-d.OverUDP)
+	for _, h := range d.Handovers {
+		text += fmt.Sprintf("\n- %s has not moved, because %s: %s", h.Address, h.Delay.Found, h.Delay.Remedy)
+		if h.Accepting {
+			text += "\n  Until it moves, the relay accepts new clients there."
+		} else {
+			text += "\n  No standby is ready, so new clients are refused or redirected."
+		}
+		if h.Late > 0 {
+			text += fmt.Sprintf(" Calls that began during the drain, and that the move will end: %d.", h.Late)
+		}
+	}
+	return text
 }

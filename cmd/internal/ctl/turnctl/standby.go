@@ -27,12 +27,18 @@ func (turnStatus) Run(c *ctl.Client) error {
 			fmt.Fprintf(w, "- %s: %s\n", p.Found, p.Remedy)
 		}
 		if len(status.Addresses) > 0 {
-			fmt.Fprintln(w, "\nADDRESS\tON RELAY\tREADY STANDBYS\tMOVABLE\tPINNED")
+			fmt.Fprintln(w, "\nADDRESS\tON RELAY\tREADY STANDBYS\tMOVABLE\tPINNED\tIDLE")
 		}
 		for _, a := range status.Addresses {
-			fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\n", a.Address, cmp.Or(a.Holder, "-"), cmp.Or(strings.Join(a.Standbys, ", "), "-"), a.Movable, a.Pinned)
+			fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%d\n", a.Address, cmp.Or(a.Holder, "-"), cmp.Or(strings.Join(a.Standbys, ", "), "-"), a.Movable, a.Pinned, a.Idle)
 		}
 		for _, a := range status.Addresses {
+			if a.Pinned > 0 {
+				fmt.Fprintf(w, "A move of %s would end its pinned calls: %s.\n", a.Address, describePinned(a))
+			}
+			if a.Delay.Found != "" {
+				fmt.Fprintf(w, "%s has not moved, because %s: %s\n", a.Address, a.Delay.Found, a.Delay.Remedy)
+			}
 			for _, name := range a.Draining {
 				fmt.Fprintf(w, "%s is draining, and takes %s only if no standby is ready.\n", name, a.Address)
 			}
@@ -50,6 +56,20 @@ func (turnStatus) Run(c *ctl.Client) error {
 			fmt.Fprintf(w, "%s\t%s\n", r.Name, state)
 		}
 	})
+}
+
+// describePinned counts the calls at an address by the reason why they cannot move.
+func describePinned(a admin.RelayAddress) string {
+	var parts []string
+	add := func(count int, reason string) {
+		if count > 0 {
+			parts = append(parts, fmt.Sprint(count, " ", reason))
+		}
+	}
+	add(a.Pinned-a.LocalPeers-a.FixedRelays, "over TCP, TLS or DTLS")
+	add(a.LocalPeers, "to a media server on the relay's machine")
+	add(a.FixedRelays, "relayed from the machine's own address")
+	return strings.Join(parts, "; ")
 }
 
 type turnRemoveRelay struct {
