@@ -3,6 +3,7 @@ package adminaccess
 import (
 	"bytes"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 
@@ -38,8 +39,8 @@ func resolveRooms(rooms *id.Rooms, r *http.Request) *http.Request {
 	if room, ok := rooms.Resolve(given); ok {
 		r.URL.Path, r.URL.RawPath = strings.Replace(r.URL.Path, given, room, 1), strings.Replace(r.URL.RawPath, given, room, 1)
 	}
-	query := r.URL.Query()
-	if room, ok := rooms.Resolve(query.Get("room")); ok {
+	query, err := url.ParseQuery(r.URL.RawQuery) // the operation refuses a malformed one
+	if room, ok := rooms.Resolve(query.Get("room")); ok && err == nil && len(query["room"]) == 1 {
 		query.Set("room", room)
 		r.URL.RawQuery = query.Encode()
 	}

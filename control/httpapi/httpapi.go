@@ -1,5 +1,6 @@
 // Package httpapi sets up a REST API with an OpenAPI description. Every error response is a
-// problem document (RFC 9457) with a stable code and a hint, as in package problem.
+// problem document (RFC 9457) with a stable code and a hint, as in package problem. Every
+// operation refuses what its description lacks, through package strictapi.
 //
 // Call [New], add operations with [Register], and serve [API.Mux].
 package httpapi
@@ -22,6 +23,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/internal/format/causes"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/storage/store/outage"
 )
 
@@ -48,6 +50,11 @@ type Config struct {
 	OwnErrors bool
 	// NameSchema replaces huma's names of schemas; it may be nil.
 	NameSchema func(t reflect.Type, hint string) string
+	// Query has the parameters that every operation accepts besides its own.
+	Query []*huma.Param
+	// IsLink reports whether a request comes from another program of Sotto, which may be newer. Its unknown
+	// query parameters and an unexpected body are then ignored. It may be nil.
+	IsLink func(context.Context, *huma.Operation) bool
 }
 
 // API is a REST API. Register its operations before the first request.
@@ -57,18 +64,23 @@ type API struct {
 	Mux *http.ServeMux
 
 	describe func() []byte
+	guard    inputGuard
 }
 
 // New returns an API without operations.
 func New(cfg Config) *API {
+	a := &API{Mux: http.NewServeMux()}
+	a.guard = inputGuard{api: a, isLink: cfg.IsLink, inputs: map[string]strictapi.Input{}}
 	hint := "GET " + cfg.DescriptionPath + " describes the valid requests"
 	config := huma.DefaultConfig(cfg.Title, "1")
 	config.Info.Description = cfg.Description
 	// huma's documentation pages load scripts from other sites, and its hooks link to schemas that are not served.
 	config.DocsPath, config.SchemasPath, config.OpenAPIPath, config.CreateHooks = "", "", "", nil
 	config.Servers = []*huma.Server{{URL: "/"}}
-	config.Transformers = append(slices.Clone(cfg.Transformers), problem.Transformer(hint))
-	config.OnAddOperation = append(config.OnAddOperation, patternSchemas{}.sharePatterns)
+	config.Transformers = slices.Concat([]huma.Transformer{a.guard.explainUnknownFields}, cfg.Transformers, []huma.Transformer{problem.Transformer(hint)})
+	config.Formats = newFormats()
+	addQuery := func(_ *huma.OpenAPI, op *huma.Operation) { op.Parameters = append(op.Parameters, cfg.Query...) }
+	config.OnAddOperation = append(config.OnAddOperation, patternSchemas{}.sharePatterns, addQuery, a.guard.guardOperation)
 	if cfg.NameSchema != nil {
 		config.Components.Schemas = huma.NewMapRegistry("#/components/schemas/", cfg.NameSchema)
 	}
@@ -81,7 +93,6 @@ func New(cfg Config) *API {
 			"token": {Type: "http", Scheme: "dpop", Description: "The cloud token of a session."},
 		}
 	}
-	a := &API{Mux: http.NewServeMux()}
 	a.API, a.describe = humago.New(a.Mux, config), sync.OnceValue(func() []byte { return a.encodeDescription(cfg.OwnErrors) })
 	a.Mux.HandleFunc("GET "+cfg.DescriptionPath, a.ServeDescription)
 	a.Mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
@@ -94,7 +105,11 @@ func New(cfg Config) *API {
 func (a *API) Describe() []byte { return a.describe() }
 
 // ServeDescription responds with the OpenAPI document.
-func (a *API) ServeDescription(w http.ResponseWriter, _ *http.Request) {
+func (a *API) ServeDescription(w http.ResponseWriter, r *http.Request) {
+	if refusal := (strictapi.Input{}).Check(r); refusal != nil {
+		RefuseInput(w, refusal)
+		return
+	}
 	w.Header().Set("Content-Type", "application/openapi+json")
 	_, _ = w.Write(a.Describe()) // the client may have disconnected
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/counters"
 	"github.com/sotto-edge/sotto/feature/identity/route"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 )
 
@@ -19,7 +20,9 @@ func registerCounters(api huma.API, set *counters.Set) {
 			if !core.CallerOf(ctx).Transport.Appliance {
 				return nil, errApplianceOnly()
 			}
-			return route.Respond(set.Read(), nil)
+			counts := set.Read()
+			counts.UnknownInput = strictapi.ReadStats().Refused
+			return route.Respond(counts, nil)
 		})
 }
 

@@ -118,7 +118,11 @@ func TestPINAttemptsAreLimited(t *testing.T) {
 			AttemptsLeft int
 		}
 		send := func(d device, method, pin string) (out result) {
-			out.status = callWithKey(r, d, method, "/v1/session/locks/"+session.Device.ID, map[string]string{"verifier": strings.Repeat(pin, 43)}, &out)
+			body := map[string]string{}
+			if method != http.MethodDelete {
+				body["verifier"] = strings.Repeat(pin, 43)
+			}
+			out.status = callWithKey(r, d, method, "/v1/session/locks/"+session.Device.ID, body, &out)
 			return out
 		}
 		replaced, set := send(bob, http.MethodPut, "1"), send(bob, http.MethodPut, "1")

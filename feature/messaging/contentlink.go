@@ -49,6 +49,7 @@ func openContentLink(m *Messaging, service *spaces.Config) (*contentlink.Hub, er
 	m.Findings = hub.NewHealthCheck(m.cfg.Approvals.Read)
 	m.AddRoute(hub, contentlink.Pattern)
 	obs.Expose(m.cfg.Metrics, "sotto_messaging_content", func() (contentlink.Stats, error) { return hub.Stats(), nil })
+	obs.Expose(m.cfg.Metrics, "sotto_messaging_gateway", hub.SumUnknownInput)
 	m.cfg.Services.Attach("content", m.cfg.Pins.ConfineTask(m.cfg.Settings.KMS.Domain, hub.DialChild(datadir.Content(m.cfg.DataDir))))
 	return hub, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/auth/dpop"
 	"github.com/sotto-edge/sotto/internal/auth/issuer"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/kms/keyring"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
@@ -60,7 +61,7 @@ func (a Administration) Handler() http.Handler {
 		}
 		list, err := k.Resources(r.Context(), who, r.FormValue("after"), limit)
 		return Resources{append([]keyring.Metadata{}, list...)}, err // [] rather than null
-	})
+	}, "after", "limit")
 	a.handle(mux, "GET /v1/keys/resources/{id}", issuer.SeesKeys, func(r *http.Request, who string) (any, error) {
 		return k.Metadata(r.Context(), who, a.resource(r))
 	})
@@ -100,11 +101,15 @@ func tell(w http.ResponseWriter, r refusal) {
 	_ = json.NewEncoder(w).Encode(r) // who went away asks again
 }
 
-// handle serves one operation for those whose role has a word.
-func (a Administration) handle(mux *http.ServeMux, pattern, word string, do func(r *http.Request, who string) (any, error)) {
+// handle serves one operation for those whose role has a word. It accepts no body, and only the given query parameters.
+func (a Administration) handle(mux *http.ServeMux, pattern, word string, do func(r *http.Request, who string) (any, error), query ...string) {
 	mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		who, ok := a.admit(w, r, word)
 		if !ok {
+			return
+		}
+		if refused := (strictapi.Input{Query: query}).Check(r); refused != nil {
+			tell(w, refusal{Status: http.StatusUnprocessableEntity, Code: "bad_request", Detail: refused.Problem, Hint: refused.Remedy})
 			return
 		}
 		out, err := do(r, who)
@@ -134,6 +139,7 @@ func (a Administration) admit(w http.ResponseWriter, r *http.Request, word strin
 		tell(w, refusal{Status: http.StatusRequestEntityTooLarge, Code: "too_large", Detail: "the request body is too large or incomplete"})
 		return "", false
 	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
 	if len(bytes.TrimSpace(body)) == 0 {
 		body = nil
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -28,13 +29,6 @@ type applicationCall[Body any] struct {
 
 // serveApplication returns the handler of a call that needs an API key.
 func serveApplication[Body any](h *Handler, call func(context.Context, applicationCall[Body]) (any, error)) http.HandlerFunc {
-	return serveApplicationWith(h, h.body, call)
-}
-
-// serveApplicationWith is like serveApplication, with another decoder for the body.
-func serveApplicationWith[Body any](
-	h *Handler, decode func(http.ResponseWriter, *http.Request, any) bool, call func(context.Context, applicationCall[Body]) (any, error),
-) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		bearer, _ := frontend.Bearer(r)
 		application, err := signaling.AuthenticateApplication(r.Context(), h.svc, bearer)
@@ -42,7 +36,7 @@ func serveApplicationWith[Body any](
 			refuse(w, frontend.Status(err), err)
 			return
 		}
-		if c := (applicationCall[Body]{Application: application, room: r.PathValue("room"), request: r}); decode(w, r, &c.body) {
+		if c := (applicationCall[Body]{Application: application, room: r.PathValue("room"), request: r}); h.body(w, r, &c.body) {
 			reply, err := call(r.Context(), c)
 			respondOrRefuse(w, http.StatusOK, reply, err)
 		}
@@ -50,20 +44,20 @@ func serveApplicationWith[Body any](
 }
 
 func (h *Handler) mountApplication() {
-	mount := func(method, path string, handle http.HandlerFunc) {
-		h.mux.HandleFunc(method+" "+path, handle)
-		h.mux.HandleFunc(path, wrongMethod(method))
+	mount := func(method, path string, in strictapi.Input, handle http.HandlerFunc) {
+		h.mux.Handle(method+" "+path, in, handle)
+		h.mux.HandleUnchecked(path, wrongMethod(method))
 	}
-	mount(http.MethodGet, "/api/v1/meetings/{room}/participants", serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
+	mount(http.MethodGet, "/api/v1/meetings/{room}/participants", takesNothing, serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
 		return c.ListParticipants(ctx, c.room)
 	}))
-	mount(http.MethodPost, "/api/v1/meetings/{room}/mute", serveApplication(h, func(ctx context.Context, c applicationCall[wire.MuteRequest]) (any, error) {
+	mount(http.MethodPost, "/api/v1/meetings/{room}/mute", takesBody, serveApplication(h, func(ctx context.Context, c applicationCall[wire.MuteRequest]) (any, error) {
 		return c.MuteParticipant(ctx, c.room, c.body)
 	}))
-	mount(http.MethodPost, "/api/v1/meetings/{room}/remove", serveApplication(h, func(ctx context.Context, c applicationCall[wire.RemoveRequest]) (any, error) {
+	mount(http.MethodPost, "/api/v1/meetings/{room}/remove", takesBody, serveApplication(h, func(ctx context.Context, c applicationCall[wire.RemoveRequest]) (any, error) {
 		return c.RemoveParticipant(ctx, c.room, c.body)
 	}))
-	mount(http.MethodPost, "/api/v1/meetings/{room}/end", serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
+	mount(http.MethodPost, "/api/v1/meetings/{room}/end", takesNothing, serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
 		return struct{}{}, c.EndMeeting(ctx, c.room)
 	}))
 	h.mountCalls()
@@ -72,14 +66,14 @@ func (h *Handler) mountApplication() {
 	if webhooks == nil {
 		return
 	}
-	h.mux.HandleFunc("PUT "+webhookPath, serveApplication(h, func(ctx context.Context, c applicationCall[wire.WebhookRequest]) (any, error) {
+	h.mux.Handle("PUT "+webhookPath, takesBody, serveApplication(h, func(ctx context.Context, c applicationCall[wire.WebhookRequest]) (any, error) {
 		return webhooks.SetWebhook(ctx, c.GetKeyID(), c.body.URL)
 	}))
-	h.mux.HandleFunc("GET "+webhookPath, serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
+	h.mux.Handle("GET "+webhookPath, takesNothing, serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
 		return webhooks.GetWebhook(ctx, c.GetKeyID())
 	}))
-	h.mux.HandleFunc("DELETE "+webhookPath, serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
+	h.mux.Handle("DELETE "+webhookPath, takesNothing, serveApplication(h, func(ctx context.Context, c applicationCall[struct{}]) (any, error) {
 		return struct{}{}, webhooks.DeleteWebhook(ctx, c.GetKeyID())
 	}))
-	h.mux.HandleFunc(webhookPath, wrongMethod("GET, PUT, DELETE"))
+	h.mux.HandleUnchecked(webhookPath, wrongMethod("GET, PUT, DELETE"))
 }

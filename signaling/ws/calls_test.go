@@ -3,7 +3,6 @@ package ws
 import (
 	"context"
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/sotto-edge/sotto/internal/auth/grant"
@@ -29,7 +28,7 @@ func TestCallRequestsRefuseUnknownFields(t *testing.T) {
 		path = "/api/v1/meetings/absent/" + path
 		s.post(path, header, "{"+fields+"}", http.StatusNotFound, &reply)
 		s.post(path, header, "{"+fields+`,"lifetime":5}`, http.StatusBadRequest, &reply)
-		if !strings.HasPrefix(reply.Error.Message, "unknown fields: lifetime; the known ones are ") {
+		if reply.Error.Message != `unknown field "lifetime"` {
 			t.Errorf("%s: %+v", path, reply.Error)
 		}
 	}

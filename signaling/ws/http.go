@@ -1,19 +1,15 @@
 package ws
 
 import (
-	"bytes"
 	"encoding/json"
-	"encoding/json/jsontext"
 	"errors"
 	"io"
-	"maps"
 	"mime"
 	"net/http"
 	"reflect"
-	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/auth"
@@ -23,6 +19,9 @@ import (
 
 // maxBody bounds the body of an HTTP call: two tokens and a name.
 const maxBody = 8 << 10
+
+// The usual inputs of a call. One that takes a body reads it with Handler.body.
+var takesNothing, takesBody = strictapi.Input{}, strictapi.Input{Body: true}
 
 // readCaller returns the sender of a request. It leaves Loopback to the calls that trust it.
 func readCaller(r *http.Request) signaling.Caller {
@@ -34,7 +33,7 @@ func readCaller(r *http.Request) signaling.Caller {
 
 func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 	var body wire.MeetingRequest
-	if !h.decodeStrictBody(w, r, &body) { // a misspelled rule would leave the room open
+	if !h.body(w, r, &body) {
 		return
 	}
 	if _, ok := frontend.Bearer(r); !ok {
@@ -57,38 +56,6 @@ func (h *Handler) openMeeting(w http.ResponseWriter, r *http.Request) {
 	}
 	m.URL = formatRoomURL(r, m.Room, policy)
 	respond(w, http.StatusCreated, m)
-}
-
-// decodeStrictBody is like body, but also refuses unknown fields.
-func (h *Handler) decodeStrictBody(w http.ResponseWriter, r *http.Request, into any) bool {
-	var text bytes.Buffer
-	r = r.Clone(r.Context())
-	r.Body = io.NopCloser(io.TeeReader(r.Body, &text))
-	if !h.body(w, r, into) {
-		return false
-	}
-	unknown := describeUnknownFields(text.Bytes(), reflect.TypeOf(into).Elem())
-	if unknown != "" {
-		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: unknown})
-	}
-	return unknown == ""
-}
-
-// describeUnknownFields names the fields of a body that the request's type lacks, or returns "".
-func describeUnknownFields(body []byte, request reflect.Type) string {
-	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(body, &fields) // the body is empty or has been decoded before
-	var known []string
-	for _, field := range reflect.VisibleFields(request) {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "-" {
-			known = append(known, name)
-			delete(fields, name)
-		}
-	}
-	if len(fields) == 0 {
-		return ""
-	}
-	return "unknown fields: " + strings.Join(slices.Sorted(maps.Keys(fields)), ", ") + "; the known ones are " + strings.Join(known, ", ")
 }
 
 func (h *Handler) joinToken(w http.ResponseWriter, r *http.Request) {
@@ -185,15 +152,19 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, into any) bool {
 		})
 		return false
 	}
+	if refusal := strictapi.CheckFields(text, reflect.TypeOf(into)); refusal != nil {
+		refuseInput(w, refusal)
+		return false
+	}
 	if refusal := wire.DecodeBody(text, into); refusal != nil {
 		refuse(w, frontend.Status(refusal), refusal)
 		return false
 	}
-	if !jsontext.Value(text).IsValid(jsontext.AllowInvalidUTF8(true)) { // the syntax is right, so a name is repeated
-		refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: "the body has the same member twice", Hint: "send each member once"})
-		return false
-	}
 	return true
+}
+
+func refuseInput(w http.ResponseWriter, refusal *strictapi.Refusal) {
+	refuse(w, http.StatusBadRequest, &wire.Error{Code: wire.BadRequest, Message: refusal.Problem, Hint: refusal.Remedy})
 }
 
 func refuse(w http.ResponseWriter, status int, err error) {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
@@ -18,14 +19,14 @@ type ownerRoutes struct {
 	readBody func(http.ResponseWriter, *http.Request, any) bool
 }
 
-func (o ownerRoutes) mount(mux *http.ServeMux) {
-	mux.HandleFunc("GET /api/v1/rooms", o.listRooms)
-	mux.HandleFunc("/api/v1/rooms", wrongMethod("GET"))
-	mux.HandleFunc("GET /api/v1/rooms/{room}", o.getRoom)
-	mux.HandleFunc("DELETE /api/v1/rooms/{room}", o.closeRoom)
-	mux.HandleFunc("/api/v1/rooms/{room}", wrongMethod("GET, DELETE"))
-	mux.HandleFunc("POST /api/v1/rooms/{room}/replace-link", o.replaceLink)
-	mux.HandleFunc("/api/v1/rooms/{room}/replace-link", wrongMethod("POST"))
+func (o ownerRoutes) mount(mux *strictapi.Mux) {
+	mux.Handle("GET /api/v1/rooms", strictapi.Input{Query: []string{"offset"}}, o.listRooms)
+	mux.HandleUnchecked("/api/v1/rooms", wrongMethod("GET"))
+	mux.Handle("GET /api/v1/rooms/{room}", takesNothing, o.getRoom)
+	mux.Handle("DELETE /api/v1/rooms/{room}", takesNothing, o.closeRoom)
+	mux.HandleUnchecked("/api/v1/rooms/{room}", wrongMethod("GET, DELETE"))
+	mux.Handle("POST /api/v1/rooms/{room}/replace-link", takesNothing, o.replaceLink)
+	mux.HandleUnchecked("/api/v1/rooms/{room}/replace-link", wrongMethod("POST"))
 }
 
 func (o ownerRoutes) listRooms(w http.ResponseWriter, r *http.Request) {

@@ -3,6 +3,7 @@ package ws
 import (
 	"net/http"
 
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -10,13 +11,13 @@ import (
 
 // mountSchedule adds the routes of scheduled meetings.
 func (h *Handler) mountSchedule() {
-	h.mux.HandleFunc("POST /api/v1/schedule", h.scheduleMeeting)
-	h.mux.HandleFunc("GET /api/v1/schedule", h.listScheduled)
-	h.mux.HandleFunc("/api/v1/schedule", wrongMethod("GET, POST"))
-	h.mux.HandleFunc("GET /api/v1/meetings/{room}/schedule", h.findScheduled)
-	h.mux.HandleFunc("DELETE /api/v1/meetings/{room}/schedule", h.cancelScheduled)
-	h.mux.HandleFunc("/api/v1/meetings/{room}/schedule", wrongMethod("GET, DELETE"))
-	h.mux.HandleFunc("POST /api/v1/meetings/{room}/schedule/transfer", func(w http.ResponseWriter, r *http.Request) {
+	h.mux.Handle("POST /api/v1/schedule", takesBody, h.scheduleMeeting)
+	h.mux.Handle("GET /api/v1/schedule", takesNothing, h.listScheduled)
+	h.mux.HandleUnchecked("/api/v1/schedule", wrongMethod("GET, POST"))
+	h.mux.Handle("GET /api/v1/meetings/{room}/schedule", takesNothing, h.findScheduled)
+	h.mux.Handle("DELETE /api/v1/meetings/{room}/schedule", takesBody, h.cancelScheduled)
+	h.mux.HandleUnchecked("/api/v1/meetings/{room}/schedule", wrongMethod("GET, DELETE"))
+	h.mux.Handle("POST /api/v1/meetings/{room}/schedule/transfer", takesBody, func(w http.ResponseWriter, r *http.Request) {
 		var body struct {
 			To string `json:"to" limit:"64 bytes"`
 		}
@@ -24,52 +25,52 @@ func (h *Handler) mountSchedule() {
 			respondOrRefuse(w, http.StatusOK, struct{}{}, h.cfg.Schedule.Transfer(r.Context(), readCaller(r), r.PathValue("room"), body.To))
 		}
 	})
-	h.mux.HandleFunc("/api/v1/meetings/{room}/schedule/transfer", wrongMethod("POST"))
+	h.mux.HandleUnchecked("/api/v1/meetings/{room}/schedule/transfer", wrongMethod("POST"))
 	mountInvitations(h.mux, h.cfg.Schedule, h.body)
 }
 
 // mountInvitations adds the routes that edit a scheduled meeting, and those of its invitees.
-func mountInvitations(mux *http.ServeMux, schedule *signaling.Schedule, readBody func(http.ResponseWriter, *http.Request, any) bool) {
-	mux.HandleFunc("GET /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
+func mountInvitations(mux *strictapi.Mux, schedule *signaling.Schedule, readBody func(http.ResponseWriter, *http.Request, any) bool) {
+	mux.Handle("GET /api/v1/meetings/{room}/schedule/settings", takesNothing, func(w http.ResponseWriter, r *http.Request) {
 		settings, err := schedule.Settings(r.Context(), readCaller(r), r.PathValue("room"))
 		respondOrRefuse(w, http.StatusOK, settings, err)
 	})
-	mux.HandleFunc("PUT /api/v1/meetings/{room}/schedule/settings", func(w http.ResponseWriter, r *http.Request) {
+	mux.Handle("PUT /api/v1/meetings/{room}/schedule/settings", takesBody, func(w http.ResponseWriter, r *http.Request) {
 		var body wire.ScheduleSettings
 		if readBody(w, r, &body) {
 			m, err := schedule.Edit(r.Context(), readCaller(r), r.PathValue("room"), body)
 			respondOrRefuse(w, http.StatusOK, m, err)
 		}
 	})
-	mux.HandleFunc("/api/v1/meetings/{room}/schedule/settings", wrongMethod("GET, PUT"))
-	mux.HandleFunc("POST /api/v1/meetings/{room}/schedule/progress", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleUnchecked("/api/v1/meetings/{room}/schedule/settings", wrongMethod("GET, PUT"))
+	mux.Handle("POST /api/v1/meetings/{room}/schedule/progress", takesBody, func(w http.ResponseWriter, r *http.Request) {
 		var body wire.CancelRequest
 		if readBody(w, r, &body) {
 			progress, err := schedule.Progress(r.Context(), readCaller(r), r.PathValue("room"), body.HostToken)
 			respondOrRefuse(w, http.StatusOK, progress, err)
 		}
 	})
-	mux.HandleFunc("/api/v1/meetings/{room}/schedule/progress", wrongMethod("POST"))
-	mux.HandleFunc("GET /api/v1/schedule/invitations", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleUnchecked("/api/v1/meetings/{room}/schedule/progress", wrongMethod("POST"))
+	mux.Handle("GET /api/v1/schedule/invitations", takesNothing, func(w http.ResponseWriter, r *http.Request) {
 		list, err := schedule.Invitations(r.Context(), readCaller(r))
 		respondOrRefuse(w, http.StatusOK, list, err)
 	})
-	mux.HandleFunc("/api/v1/schedule/invitations", wrongMethod("GET"))
-	mux.HandleFunc("POST /api/v1/meetings/{room}/schedule/reply", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleUnchecked("/api/v1/schedule/invitations", wrongMethod("GET"))
+	mux.Handle("POST /api/v1/meetings/{room}/schedule/reply", takesBody, func(w http.ResponseWriter, r *http.Request) {
 		var body wire.InvitationReply
 		if readBody(w, r, &body) {
 			respondOrRefuse(w, http.StatusOK, struct{}{}, schedule.Reply(r.Context(), readCaller(r), r.PathValue("room"), body))
 		}
 	})
-	mux.HandleFunc("/api/v1/meetings/{room}/schedule/reply", wrongMethod("POST"))
-	mux.HandleFunc("GET /api/v1/meetings/{room}/cancellation.ics", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleUnchecked("/api/v1/meetings/{room}/schedule/reply", wrongMethod("POST"))
+	mux.Handle("GET /api/v1/meetings/{room}/cancellation.ics", takesNothing, func(w http.ResponseWriter, r *http.Request) {
 		if file, err := schedule.Cancellation(r.Context(), readCaller(r), r.PathValue("room")); err != nil {
 			refuse(w, frontend.Status(err), err)
 		} else {
 			writeCalendar(w, file)
 		}
 	})
-	mux.HandleFunc("/api/v1/meetings/{room}/cancellation.ics", wrongMethod("GET"))
+	mux.HandleUnchecked("/api/v1/meetings/{room}/cancellation.ics", wrongMethod("GET"))
 }
 
 func (h *Handler) scheduleMeeting(w http.ResponseWriter, r *http.Request) {

@@ -24,6 +24,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/telemetry/tracing"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/internal/frontend"
@@ -58,7 +59,7 @@ type Handler struct {
 	svc *signaling.Service
 	cfg Config
 	log *slog.Logger
-	mux *http.ServeMux
+	mux *strictapi.Mux
 
 	watched    watched
 	guesses    *guesses
@@ -74,38 +75,40 @@ func New(svc *signaling.Service, cfg Config, log *slog.Logger) *Handler {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{svc: svc, cfg: cfg, log: log, mux: http.NewServeMux(), guesses: newGuesses()}
+	h := &Handler{svc: svc, cfg: cfg, log: log, mux: strictapi.NewMux(refuseInput), guesses: newGuesses()}
 	h.watched = watched{began: time.Now(), open: make(map[*socket]struct{})}
+	h.mux.HandleUnchecked("GET /ws", h.socket)
+	h.mux.HandleUnchecked("/ws", wrongMethod(http.MethodGet))
 	for _, call := range []struct {
 		method, path string
+		input        strictapi.Input
 		handle       http.HandlerFunc
 	}{
-		{http.MethodGet, "/ws", h.socket},
-		{http.MethodPost, "/api/v1/meetings", h.openMeeting},
-		{http.MethodPost, "/api/v1/meetings/{room}/token", h.joinToken},
-		{http.MethodPost, "/api/v1/meetings/{room}/watch-token", h.watchToken},
-		{http.MethodPost, "/api/v1/meetings/{room}/reset-links", h.resetLinks},
-		{http.MethodPost, "/api/v1/meetings/{room}/rules", h.changeRules},
-		{http.MethodPost, "/api/v1/meetings/{room}/host-pin", hostPINHandler{svc, h.body}.ServeHTTP},
-		{http.MethodPost, "/api/v1/meetings/{room}/stage", h.answerInvitation},
-		{http.MethodPost, "/api/v1/meetings/{room}/code", h.roomCode},
-		{http.MethodGet, "/api/v1/meetings/{room}/invitation.ics", h.invitation},
-		{http.MethodGet, "/api/v1/meetings/{room}/encryption", h.describeEncryption},
-		{http.MethodPost, "/api/v1/codes", h.findRoom},
-		{http.MethodGet, "/api/v1/access", h.serveAccess},
-		{http.MethodGet, "/api/v1/address", h.serveShareAddress},
-		{http.MethodGet, "/api/v1/dial-in", h.serveDialIn},
+		{http.MethodPost, "/api/v1/meetings", takesBody, h.openMeeting},
+		{http.MethodPost, "/api/v1/meetings/{room}/token", takesBody, h.joinToken},
+		{http.MethodPost, "/api/v1/meetings/{room}/watch-token", takesBody, h.watchToken},
+		{http.MethodPost, "/api/v1/meetings/{room}/reset-links", takesBody, h.resetLinks},
+		{http.MethodPost, "/api/v1/meetings/{room}/rules", takesBody, h.changeRules},
+		{http.MethodPost, "/api/v1/meetings/{room}/host-pin", takesBody, hostPINHandler{svc, h.body}.ServeHTTP},
+		{http.MethodPost, "/api/v1/meetings/{room}/stage", takesBody, h.answerInvitation},
+		{http.MethodPost, "/api/v1/meetings/{room}/code", takesBody, h.roomCode},
+		{http.MethodGet, "/api/v1/meetings/{room}/invitation.ics", strictapi.Input{Query: []string{"at", "code", "for", "title"}}, h.invitation},
+		{http.MethodGet, "/api/v1/meetings/{room}/encryption", takesNothing, h.describeEncryption},
+		{http.MethodPost, "/api/v1/codes", takesBody, h.findRoom},
+		{http.MethodGet, "/api/v1/access", takesNothing, h.serveAccess},
+		{http.MethodGet, "/api/v1/address", takesNothing, h.serveShareAddress},
+		{http.MethodGet, "/api/v1/dial-in", takesNothing, h.serveDialIn},
 	} {
-		h.mux.HandleFunc(call.method+" "+call.path, call.handle)
-		h.mux.HandleFunc(call.path, wrongMethod(call.method))
+		h.mux.Handle(call.method+" "+call.path, call.input, call.handle)
+		h.mux.HandleUnchecked(call.path, wrongMethod(call.method))
 	}
-	h.mux.HandleFunc("OPTIONS /api/v1/meetings/{room}/reset-links", embedders(cfg.Embedders).answerPreflight)
+	h.mux.HandleUnchecked("OPTIONS /api/v1/meetings/{room}/reset-links", embedders(cfg.Embedders).answerPreflight)
 	h.mountApplication()
 	ownerRoutes{signaling.OwnedRooms{Service: svc}, h.body}.mount(h.mux)
 	if cfg.Schedule != nil {
 		h.mountSchedule()
 	}
-	h.mux.HandleFunc("/", notFound)
+	h.mux.HandleUnchecked("/", notFound)
 	return h
 }
 

@@ -103,6 +103,13 @@ func TestGateway(t *testing.T) {
 	if !strings.Contains(forged.expect("200", "/openapi.json"), "send-message") {
 		t.Error("the description lacks send-message")
 	}
+	refused := expectRefusals(t, listDescribedProbes(t, api.expect("200", "/openapi.json")), func(t *testing.T, method, path, body string) (int, string) {
+		status, response := api.call(strings.TrimPrefix(path, "/v1"), "-X", method, "--json", body)
+		return decodeJSON[int](t, status), response
+	})
+	if counted := sumMetric(t, site, "sotto_messaging_gateway_api_unknown_input_total"); counted != refused {
+		t.Errorf("%d of %d refusals were counted", counted, refused)
+	}
 	private := must.Get(alice.CreateGroup(ctx, messaging.Group{}))(t)
 	api.expect("404", "/spaces/"+private.ID()+"/messages")
 	group := must.Get(alice.CreateGroup(ctx, messaging.Group{Title: "Blorvanitz", Members: []string{bob.Account()}, Moderated: true}))(t)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/control/traceexport"
 	"github.com/sotto-edge/sotto/feature/cluster/dbcluster"
@@ -62,7 +63,7 @@ func (a *Appliance) openServiceLinks(ctx context.Context) (err error) {
 		return err
 	}
 	if a.Identity == nil {
-		a.Mux.HandleFunc("GET /api/v1/branding", serveEmptyBranding)
+		a.Mux.Handle("GET /api/v1/branding", httpapi.Guard(serveEmptyBranding))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/trial"
 	"github.com/sotto-edge/sotto/feature/operations/reconfigure"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
@@ -53,6 +54,7 @@ func newHost(ctx context.Context, opts Options, log *slog.Logger, logs *obs.LogC
 		Options: opts, Settings: opts.Config, DataDir: opts.DataDir, Log: log, logs: logs, Metrics: obs.NewMetrics(opts.Version),
 		Mux: http.NewServeMux(), Group: run.NewGroup(ctx), release: make(chan struct{}),
 	}
+	strictapi.ExposeMetrics(h.Metrics, "sotto")
 	h.Exclusive = run.NewHeldGroup(h.Group.Context(), h.release)
 	h.Group.Go("services", func(context.Context) error {
 		<-h.Exclusive.Context().Done()

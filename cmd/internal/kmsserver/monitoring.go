@@ -11,6 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/health"
 	"github.com/sotto-edge/sotto/control/supervisor"
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/secretfile"
 	"github.com/sotto-edge/sotto/internal/storage/store"
@@ -64,6 +65,7 @@ func (c Syslog) start(s *store.Store, dependencies *dependency.Set, log *slog.Lo
 
 func (c Config) newMetrics(server *kms.Server, quotas *keyring.Quotas, router kms.Router, ready func() error) *obs.Metrics {
 	m := obs.NewMetrics(c.Version)
+	strictapi.ExposeMetrics(m, "sotto_kms")
 	obs.Expose(m, "sotto_kms", func() (kms.Counts, error) { return server.Counts(), nil })
 	obs.Expose(m, "sotto_kms_quota", func() (keyring.QuotaStats, error) { return quotas.Stats(), nil })
 	if primary, ok := router.(*pilot.Primary); ok {

@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
@@ -32,6 +33,7 @@ type monitor struct {
 
 func newMonitor(version string) *monitor {
 	m := &monitor{metrics: obs.NewMetrics(version), handler: http.NewServeMux()}
+	strictapi.ExposeMetrics(m.metrics, "sotto_sip")
 	m.handler.Handle("GET /metrics", m.metrics.Handler())
 	m.handler.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	return m

@@ -27,6 +27,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/net/httpserver"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/idlememory"
@@ -86,6 +87,7 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 		return err
 	}
 	metrics := obs.NewMetrics(p.opts.Version)
+	strictapi.ExposeMetrics(metrics, "sotto")
 	p.health = health.NewMonitor(p.log, p.opts.Edition)
 	p.health.ExposeMetrics(metrics)
 	p.ingress = daemon.NewIngress(cfg.Server, daemon.NewBudget(daemon.RelayBudget, p.log, metrics), p.log, metrics)

@@ -29,6 +29,8 @@ type IdentityCounters struct {
 	DirectoryPasswords map[string]int64 `json:"directoryPasswords" metric:"directory_passwords_total" label:"outcome" help:"Passwords that were checked with an LDAP directory."`
 	DirectorySyncs     map[string]int64 `json:"directorySyncs" metric:"directory_syncs_total" label:"outcome" help:"Synchronizations of LDAP directories."`
 	SCIMErrors         map[string]int64 `json:"scimErrors" metric:"scim_errors_total" label:"status" help:"SCIM requests that were answered with an error."`
+
+	UnknownInput map[string]int64 `json:"unknownInput" metric:"api_unknown_input_total" label:"part" help:"API requests refused for an unknown or repeated query parameter or field, or for an unexpected body."`
 }
 
 // NewIdentityCounters returns counters in which every label value is zero, so that a first event
@@ -43,12 +45,15 @@ func NewIdentityCounters() IdentityCounters {
 			"account_expired", "account_locked", "account_restricted", "entry_not_found", "unavailable"),
 		DirectorySyncs: newLabeled("succeeded", "blocked", "failed"),
 		SCIMErrors:     newLabeled("400", "401", "403", "404", "405", "409", "413", "429", "501", "503"),
+
+		UnknownInput: newLabeled("parameter", "field", "body"),
 	}
 }
 
 func (c IdentityCounters) clone() IdentityCounters {
 	c.SSORefusals, c.SSOWarnings = maps.Clone(c.SSORefusals), maps.Clone(c.SSOWarnings)
 	c.DirectoryPasswords, c.DirectorySyncs, c.SCIMErrors = maps.Clone(c.DirectoryPasswords), maps.Clone(c.DirectorySyncs), maps.Clone(c.SCIMErrors)
+	c.UnknownInput = maps.Clone(c.UnknownInput)
 	return c
 }
 

@@ -20,6 +20,7 @@ import (
 
 	client "github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/control/config"
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/control/servicelink"
 	"github.com/sotto-edge/sotto/control/supervisor"
@@ -244,9 +245,9 @@ func (l *Link) writeTrustRoots(w http.ResponseWriter, roots [][]byte, err error)
 // Mount registers the routes for clients.
 func (l *Link) Mount(mux *http.ServeMux) {
 	mux.Handle("POST "+samlpost.Path, samlpost.Handler())
-	mux.HandleFunc("GET /api/v1/identity", l.serveTrustRoots)
-	mux.HandleFunc("GET /api/v1/site", l.serveSiteStatus)
-	mux.HandleFunc("GET "+managedconfig.Path, managedconfig.ServeDocument)
+	mux.Handle("GET /api/v1/identity", httpapi.Guard(l.serveTrustRoots))
+	mux.Handle("GET /api/v1/site", httpapi.Guard(l.serveSiteStatus))
+	mux.Handle("GET "+managedconfig.Path, httpapi.Guard(managedconfig.ServeDocument, "token"))
 	mux.Handle(l.Relay.Pattern(), l.Relay)
 }
 

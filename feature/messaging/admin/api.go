@@ -91,7 +91,7 @@ func (a *API) buildHandler() http.Handler {
 
 // explainValidationError copies the first cause into the detail, which is all that ctl prints.
 func explainValidationError(_ huma.Context, _ string, body any) (any, error) {
-	if model, ok := body.(*huma.ErrorModel); ok && len(model.Errors) > 0 {
+	if model, ok := body.(*huma.ErrorModel); ok && len(model.Errors) > 0 && model.Detail == "validation failed" {
 		model.Detail = model.Errors[0].Location + ": " + model.Errors[0].Message
 	}
 	return body, nil

@@ -107,6 +107,7 @@ func New(cfg Config) *Server {
 	s.api = httpapi.New(httpapi.Config{
 		Title: "Sotto messaging", DescriptionPath: descriptionPath, Security: httpapi.DPoP,
 		OwnErrors: true, Transformers: []huma.Transformer{s.convertValidationError},
+		IsLink:      func(ctx context.Context, _ *huma.Operation) bool { return CallerOf(ctx).ViaPeer },
 		Description: "Spaces and their encrypted messages. See docs/reference/messaging-api.md for encryption and the event socket.",
 	})
 	s.registerSpaces()
@@ -124,6 +125,8 @@ const descriptionPath = wire.BasePath + "/openapi.json"
 type Caller struct {
 	Account string
 	Claims  token.Claims
+	// ViaPeer means that another installation has forwarded the request, and has checked its query.
+	ViaPeer bool
 }
 
 type callerKey struct{}
@@ -215,11 +218,25 @@ func (s *Server) ServeAs(w http.ResponseWriter, r *http.Request, caller Caller) 
 	}
 	if err := s.checkRequestScope(w, r, caller); err != nil {
 		s.WriteError(w, err)
+	} else if err := s.checkInput(r, caller); err != nil {
+		s.WriteError(w, err)
 	} else if forwarded, err := s.cfg.Federation.Forward(w, r, caller); err != nil {
 		s.WriteError(w, err)
 	} else if !forwarded {
 		s.api.Mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, caller)))
 	}
+}
+
+// checkInput precedes forwarding, because the installation of a space ignores the parameters that it does not know.
+func (s *Server) checkInput(r *http.Request, caller Caller) error {
+	if caller.ViaPeer {
+		return nil
+	}
+	if refusal := s.api.CheckInput(r); refusal != nil {
+		const status = http.StatusUnprocessableEntity
+		return &wire.Problem{Status: status, Title: http.StatusText(status), Code: wire.CodeBadRequest, Detail: refusal.Error()}
+	}
+	return nil
 }
 
 func (s *Server) authenticate(r *http.Request) (Caller, error) {
@@ -237,7 +254,7 @@ func (s *Server) authenticate(r *http.Request) (Caller, error) {
 		return Caller{}, wire.Errorf(wire.CodeUnauthorized, "not signed in, or the session has expired")
 	}
 	budget.Release(r.Context())
-	caller := Caller{account, claims}
+	caller := Caller{Account: account, Claims: claims}
 	if isCompliancePath(r.URL.Path) {
 		return caller, nil
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
 	"github.com/sotto-edge/sotto/kms/door"
@@ -61,6 +62,7 @@ func Start(group *run.Group, cfg Config) (status http.Handler, _ error) {
 	contentlink.ListDependencies.Handle(&h.requests, func(ctx context.Context, _ struct{}) ([]dependency.Status, error) {
 		return cfg.Dependencies.List(ctx), nil
 	})
+	contentlink.CountUnknownInput.Handle(&h.requests, func(context.Context, struct{}) (strictapi.Stats, error) { return strictapi.ReadStats(), nil })
 	contentlink.Forward.Handle(&h.requests, h.forward)
 	for path, socket := range contentlink.ListSockets(cfg.Dir) {
 		if cfg.ServerURL != "" {

@@ -135,7 +135,7 @@ func (h handler) serveGuest(w http.ResponseWriter, r *http.Request, p *peer, pat
 	}
 	r = r.Clone(r.Context())
 	r.URL.Path, r.URL.RawPath = wire.BasePath+path, ""
-	h.server.ServeAs(w, r, api.Caller{Account: account, Claims: token.Claims{Subject: strings.TrimSuffix(account, "@"+p.domain), Domain: p.domain}})
+	h.server.ServeAs(w, r, api.Caller{Account: account, ViaPeer: true, Claims: token.Claims{Subject: strings.TrimSuffix(account, "@"+p.domain), Domain: p.domain}})
 	return nil
 }
 

@@ -6,13 +6,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
+	"reflect"
 	"strconv"
 	"time"
 
 	"github.com/sotto-edge/sotto/control/admin"
 	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -28,13 +31,31 @@ func VerifyHost(ctx context.Context, signer *token.Signer, checker credential.Ch
 	return claims, checker.Check(ctx, claims.Room, credential.FromClaims(claims))
 }
 
+// Call is the handler of a call with a JSON body, which refuses unknown fields.
+type Call func(http.ResponseWriter, *http.Request)
+
+// ServeHTTP implements http.Handler.
+func (c Call) ServeHTTP(w http.ResponseWriter, r *http.Request) { c(w, r) }
+
+// Guard makes a route refuse all query parameters but the given ones, and a body unless its handler is a Call.
+func Guard(handler http.Handler, query ...string) http.Handler {
+	_, takesBody := handler.(Call)
+	return strictapi.Input{Query: query, Body: takesBody}.Guard(handler, refuseInput)
+}
+
+func refuseInput(w http.ResponseWriter, refusal *strictapi.Refusal) {
+	WriteJSON(w, http.StatusBadRequest, wire.HTTPError{Error: wire.Error{Code: wire.BadRequest, Message: refusal.Problem, Hint: refusal.Remedy}})
+}
+
 // Handle serves a call with a JSON body and result. The body carries the credentials, so a page of
 // another origin gains nothing by making it.
-func Handle[In any](log *slog.Logger, call func(*http.Request, In) (any, error)) http.HandlerFunc {
+func Handle[In any](log *slog.Logger, call func(*http.Request, In) (any, error)) Call {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var in In
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBodyBytes)).Decode(&in); err != nil {
+		if body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes)); err != nil || json.Unmarshal(body, &in) != nil {
 			WriteError(w, log, &wire.Error{Code: wire.BadRequest, Message: "the body is not a valid JSON request of at most 64 KiB"})
+		} else if refusal := strictapi.CheckFields(body, reflect.TypeFor[In]()); refusal != nil {
+			refuseInput(w, refusal)
 		} else if out, err := call(r, in); err != nil {
 			WriteError(w, log, err)
 		} else {

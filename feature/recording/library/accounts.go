@@ -40,7 +40,7 @@ var (
 // accountAPI serves the entries of the catalog to signed-in users (docs/reference/recording-format.md).
 type accountAPI struct{ hostAPI }
 
-func (a accountAPI) mount(handle func(string, http.Handler)) {
+func (a accountAPI) mount(handle func(pattern string, handler http.Handler, query ...string)) {
 	handle("POST "+accountPath, serveAccount(a, a.list))
 	for action, handler := range map[string]http.Handler{
 		"create": serveAccount(a, a.create), "rename": serveAccount(a, a.rename), "delete": serveAccount(a, a.delete),
@@ -51,7 +51,7 @@ func (a accountAPI) mount(handle func(string, http.Handler)) {
 	} {
 		handle("POST "+accountPath+"/{id}/"+action, handler)
 	}
-	handle("GET "+accountPath+"/{id}/video", http.HandlerFunc(a.serveRange))
+	handle("GET "+accountPath+"/{id}/video", http.HandlerFunc(a.serveRange), "ticket")
 }
 
 // call is a request of a signed-in user.

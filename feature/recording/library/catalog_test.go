@@ -251,8 +251,9 @@ func TestAccess(t *testing.T) {
 
 		b.expectEntry("ben", "")
 		ownerCalls := []string{"rename", "share", "unshare", "retry", "key-offer", "delete"}
+		fields := map[string]string{"rename": details, "share": `"account":"cy"`, "unshare": `"account":"cy"`}
 		for _, action := range append(ownerCalls, "open") {
-			b.send(http.MethodPost, entryPath+"/"+action, "ben", `{"account":"cy",`+details+`}`, http.StatusNotFound)
+			b.send(http.MethodPost, entryPath+"/"+action, "ben", "{"+fields[action]+"}", http.StatusNotFound)
 			b.send(http.MethodPost, entryPath+"/"+action, "", "{}", http.StatusUnauthorized)
 			b.send(http.MethodPost, entryPath+"/"+action, "application of ann", "{}", http.StatusUnauthorized)
 		}
@@ -271,7 +272,7 @@ func TestAccess(t *testing.T) {
 			t.Errorf("a reader sees %+v", e)
 		}
 		for _, action := range ownerCalls {
-			b.send(http.MethodPost, entryPath+"/"+action, "ben", `{"account":"cy",`+details+`}`, http.StatusNotFound)
+			b.send(http.MethodPost, entryPath+"/"+action, "ben", "{"+fields[action]+"}", http.StatusNotFound)
 		}
 		a.send(http.MethodPost, entryPath+"/unshare", "ann", `{"account":"ben"}`, http.StatusOK)
 		b.send(http.MethodGet, entryPath+"/video", ticket, "", http.StatusNotFound)

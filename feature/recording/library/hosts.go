@@ -85,8 +85,8 @@ type hostAPI struct {
 // handler.
 func (l *Library) MountHostAPI(mux *http.ServeMux, signer *token.Signer, callers Callers, wrap func(http.Handler) http.Handler) {
 	h := hostAPI{l, signer, callers}
-	handle := func(pattern string, handler http.Handler) {
-		if callers != nil {
+	handle := func(pattern string, handler http.Handler, query ...string) {
+		if handler = hostapi.Guard(handler, query...); callers != nil {
 			handler = callers.Middleware(handler)
 		}
 		mux.Handle(pattern, wrap(handler))
@@ -94,10 +94,10 @@ func (l *Library) MountHostAPI(mux *http.ServeMux, signer *token.Signer, callers
 	handle("POST "+hostPath, hostapi.Handle(l.cfg.Log, h.list))
 	handle("POST "+hostPath+"/{id}/video", hostapi.Handle(l.cfg.Log, h.prepare))
 	for _, format := range []string{admin.RecordingVideo, admin.RecordingArchive} {
-		handle("GET "+hostPath+"/{id}/"+format, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { h.download(w, r, format) }))
+		handle("GET "+hostPath+"/{id}/"+format, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { h.download(w, r, format) }), "ticket")
 	}
 	accountAPI{h}.mount(handle)
-	applicationAPI{accountAPI{h}}.mountApplication(func(pattern string, handler http.Handler) { mux.Handle(pattern, wrap(handler)) })
+	applicationAPI{accountAPI{h}}.mountApplication(func(pattern string, handler http.Handler) { mux.Handle(pattern, wrap(hostapi.Guard(handler))) })
 }
 
 // readCaller returns the sender of a request. No OAuth scope covers recordings, so only its GetOwnerID counts.

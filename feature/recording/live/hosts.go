@@ -87,7 +87,7 @@ func (m *Manager) MountHostAPI(mux *http.ServeMux, wrap func(http.Handler) http.
 	checker := credential.Checker{Grants: m.cfg.Credentials.Grants, CheckIssuers: m.cfg.Credentials.CheckIssuers, ReadLinks: m.Connectors.readLinks}
 	for _, action := range []string{"status", "start", "order", "stop"} {
 		hasSwitch := action == "start" && m.cfg.Callers != nil
-		var handler http.Handler = hostapi.Handle(m.cfg.Log, func(r *http.Request, in hostRequest) (any, error) {
+		handler := hostapi.Guard(hostapi.Handle(m.cfg.Log, func(r *http.Request, in hostRequest) (any, error) {
 			host, err := hostapi.VerifyHost(r.Context(), m.cfg.Tokens.Signer, checker, in.HostToken)
 			if err != nil && action == "status" && len(m.cfg.Destinations) == 0 {
 				return hostResponse{Destinations: listDestinations(nil)}, nil
@@ -103,7 +103,7 @@ func (m *Manager) MountHostAPI(mux *http.ServeMux, wrap func(http.Handler) http.
 				return nil, err
 			}
 			return m.serveHost(r.Context(), caller.Issuer, action, host, in)
-		})
+		}))
 		if hasSwitch {
 			handler = m.cfg.Callers.Middleware(handler)
 		}

@@ -76,6 +76,7 @@ func New(cfg Config) http.Handler {
 		Title: "Sotto SIP admin API", DescriptionPath: Prefix + "/openapi.json", Transformers: []huma.Transformer{omitValues},
 		Description: "Manages the SIP gateways that are connected to a node, through that node's admin API. " +
 			"If the gateways have separate databases, the query parameter `gateway` names one.",
+		Query: []*huma.Param{{Name: "gateway", In: "query", Description: "Name of the gateway to ask.", Schema: &huma.Schema{Type: huma.TypeString}}},
 	})
 	handlers{Config: cfg, api: api}.registerAll()
 	return api.Mux

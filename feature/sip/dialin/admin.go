@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
+	"github.com/sotto-edge/sotto/control/httpapi"
 	"github.com/sotto-edge/sotto/control/problem"
 	sipapi "github.com/sotto-edge/sotto/feature/sip/admin"
+	"github.com/sotto-edge/sotto/internal/net/strictapi"
 )
 
 const (
@@ -42,6 +44,10 @@ func (p *Phones) newAdminAPI() adminaccess.API {
 // ServeHTTP implements http.Handler.
 func (s sipAdmin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	resource := strings.TrimPrefix(r.URL.Path, sipapi.Prefix+"/")
+	if refusal := checkOwnInput(r, resource); refusal != nil {
+		httpapi.RefuseInput(w, refusal)
+		return
+	}
 	var failure *problem.Problem
 	switch r.Method + " " + resource {
 	case "GET token":
@@ -62,6 +68,17 @@ func (s sipAdmin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if failure != nil {
 		failure.Write(w)
 	}
+}
+
+// checkOwnInput checks what no gateway gets to see of a request. A gateway checks those that reach it whole.
+func checkOwnInput(r *http.Request, resource string) *strictapi.Refusal {
+	switch operation := r.Method + " " + resource; {
+	case operation == "GET traces":
+		return strictapi.Input{Query: []string{"failed", "gateway", "id", "limit", "method", "search"}}.Check(r)
+	case slices.Contains([]string{"GET token", "GET gateways", "GET calls", "GET registrations"}, operation), concernsAllBlocks(r, resource):
+		return strictapi.Input{Query: []string{"gateway"}}.Check(r)
+	}
+	return nil
 }
 
 func writeSIPResponse(w http.ResponseWriter, body any) {

@@ -52,9 +52,9 @@ func (v grantsList) Run(c *Client) error {
 	if err != nil {
 		return err
 	}
-	query := v.query("account", account, "kind", v.Kind)
-	ofAppliance, applianceErr := operationsctl.FetchGrants(c.ConnectAdmin, "/admin/v1/grants"+query+"&limit=1000&cursor")
-	ofIdentity, identityErr := operationsctl.FetchGrants(c.Connect, "/v1/grants"+query+"&all=true&after")
+	filter := []string{"account", account, "kind", v.Kind}
+	ofAppliance, applianceErr := operationsctl.FetchGrants(c.ConnectAdmin, "/admin/v1/grants"+organisationFlag{}.query(filter...)+"&limit=1000&cursor")
+	ofIdentity, identityErr := operationsctl.FetchGrants(c.Connect, "/v1/grants"+v.query(filter...)+"&all=true&after")
 	ofKMS, kmsErr := v.listSources(c, account, grant.Kind(v.Kind))
 	if applianceErr != nil && identityErr != nil && len(ofKMS) == 0 {
 		return errors.Join(applianceErr, identityErr)

@@ -25,7 +25,7 @@ import (
 
 // Commands is `sotto ctl messaging`.
 type Commands struct {
-	Organization string `help:"Domain of the organization (default: that of the identity service)." placeholder:"DOMAIN" aliases:"organisation"`
+	Organization string `help:"Domain of the organization whose settings, rules or list of spaces you mean (default: that of the identity service)." placeholder:"DOMAIN" aliases:"organisation"`
 
 	Settings struct {
 		Get messagingSettingsGet `cmd:"" default:"1" help:"Show all settings."`
@@ -69,9 +69,11 @@ type client struct {
 // ProvideClient gives kong the argument of the commands.
 func (m *Commands) ProvideClient(c *identityctl.Client) *client { return &client{c, m.Organization} }
 
-// buildPath returns the URL path and query of a resource of the selected organization.
+// buildPath returns the URL path and query of a resource, with the selected organization if the resource belongs to one.
 func (c *client) buildPath(resource string) string {
-	if c.organization == "" {
+	path, _, _ := strings.Cut(resource, "?")
+	isOfOrganization := path == "/spaces" || path == "/retention-preview" || strings.HasPrefix(path, "/settings")
+	if c.organization == "" || !isOfOrganization {
 		return messagingadmin.Prefix + resource
 	}
 	separator := "?"
