@@ -10,7 +10,6 @@ import (
 
 const (
 	flushTimeout = 5 * time.Second
-	readyTimeout = time.Second // a server of version 1.2.0 sends no replyReady
 
 	// The text messages that the client and the server exchange on the channel of reliable Messages.
 	flushRequest = "flush"
@@ -52,16 +51,6 @@ func awaitConfirmation(ctx context.Context, channel *DataChannel, ended <-chan s
 		}
 		return isDone()
 	}
-	readyBy := time.Now().Add(readyTimeout)
-	if !await(func() bool { return reply.Load() == replyReady || time.Now().After(readyBy) }) {
-		return false
-	}
-	if reply.Load() == replyReady {
-		return dc.SendText(flushRequest) == nil && await(func() bool { return reply.Load() != replyReady }) && reply.Load() == replyFlushed
-	}
-	// Such a server confirms by closing its side. The end of the association closes the channel too,
-	// and association.watch records that a moment later.
-	_ = channel.Close() // its state shows the outcome
-	defer time.Sleep(pollInterval)
-	return await(isClosed)
+	return await(func() bool { return reply.Load() == replyReady }) && dc.SendText(flushRequest) == nil &&
+		await(func() bool { return reply.Load() != replyReady }) && reply.Load() == replyFlushed
 }

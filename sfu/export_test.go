@@ -172,13 +172,12 @@ func WithTrailerField(required bool, f func()) {
 	f()
 }
 
-// Reencode decodes a Handover, and encodes it in the given version.
-func Reencode(b []byte, version int) ([]byte, error) {
+// Reencode decodes a Handover, and encodes it again.
+func Reencode(b []byte) ([]byte, error) {
 	st, err := decodeHandover(b)
 	if err != nil {
 		return nil, err
 	}
-	st.Version = version
 	encoded, err := st.encode(0)
 	return encoded.b, err
 }

@@ -91,6 +91,6 @@ func FuzzImport(f *testing.F) {
 	f.Add(h.Expose())
 	f.Add(h.Expose()[:len(h.Expose())/2])
 	f.Add([]byte{})
-	sfu.WithTrailerField(false, func() { f.Add(must.Get(sfu.Reencode(h.Expose(), 15))(f)) })
+	sfu.WithTrailerField(false, func() { f.Add(must.Get(sfu.Reencode(h.Expose()))(f)) })
 	f.Fuzz(n.takeIn)
 }

@@ -118,7 +118,7 @@ func (c *Conference) Export(ctx context.Context, mode HandoverMode) (Handover, e
 	if err != nil {
 		return Handover{}, err
 	}
-	st.Version = versionTrailer
+	st.Version = handoverVersion
 	h, err := st.encode(conf.succession.lastSize)
 	if h.copy = number; err != nil {
 		return Handover{}, err

@@ -11,29 +11,21 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/bufpool"
 )
 
-// The released layouts of a Handover. They are positional, so neither they nor the Code methods of
+// handoverVersion names the layout of a Handover. It is positional, so neither it nor the Code methods of
 // packages forward and layer can change: new state goes into the trailer (handovertrailer.go).
 //
 // A Handover has its version in eight bytes, and then in varints the conference's ID, a blob with the
 // ICE state of the sessions, and a flag that says whether the media state follows. Everything before the
-// flag is free of SRTP keys and of values that change with time or packets. For each version, testdata
-// has files to restore (go test ./bench/failover -run WriteGolden -golden).
-//
-// A node writes only versionTrailer. Release 1.2.0 also writes the other versions.
-const (
-	versionVarints       = 12
-	versionData          = 13 // adds DTLS and data channels
-	versionAudioFeedback = 14 // adds forward.Extensions.AudioLacksTransportCC
-	versionTrailer       = 15 // is versionData with the trailer
-)
+// flag is free of SRTP keys and of values that change with time or packets. testdata has files to restore
+// (go test ./bench/failover -run WriteGolden -golden).
+const handoverVersion = 15
 
 // encode serializes the state. A good guess of its size avoids leaving keys in outgrown buffers.
 func (s *conferenceState) encode(size int) (Handover, error) {
 	w := plain.NewWriter(bufpool.Get(max(size+size/8, 4096)))
 	w.TrackParts()
-	if s.code(w); s.Version == versionTrailer {
-		s.writeTrailer(w)
-	}
+	s.code(w)
+	s.writeTrailer(w)
 	h := Handover{b: w.Bytes()}
 	h.Parts = w.Parts()
 	return h, w.Err()
@@ -44,12 +36,12 @@ func decodeHandover(b []byte) (*conferenceState, error) {
 	s := newConferenceState(len(b))
 	r := plain.NewReader(b)
 	var err error
-	if s.code(r); s.Version == versionTrailer && r.Err() == nil {
+	if s.code(r); r.Err() == nil {
 		err = s.readTrailer(r)
 	}
 	switch err = cmp.Or(err, r.End()); {
-	case len(b) >= 8 && (s.Version < versionVarints || s.Version > versionTrailer):
-		return nil, fmt.Errorf("%w: version %d, this node reads %d to %d", ErrState, s.Version, versionVarints, versionTrailer)
+	case len(b) >= 8 && s.Version != handoverVersion:
+		return nil, fmt.Errorf("%w: version %d, this node reads %d", ErrState, s.Version, handoverVersion)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrState, err)
 	case !s.valid():
@@ -69,7 +61,7 @@ func findICEState(b []byte) []byte {
 	plain.Int(r, &version)
 	r.UseVarints()
 	plain.Text(r, &id)
-	if r.Blob(&sessions); r.Err() != nil || version < versionVarints || version > versionTrailer {
+	if r.Blob(&sessions); r.Err() != nil || version != handoverVersion {
 		return nil
 	}
 	return b[8 : len(b)-len(r.Bytes())]
@@ -77,12 +69,12 @@ func findICEState(b []byte) []byte {
 
 // encodeICEOnly makes a Handover of a result of findICEState. It has no media state and an empty trailer.
 func encodeICEOnly(state []byte) []byte {
-	return slices.Concat(binary.BigEndian.AppendUint64(nil, versionTrailer), state, []byte{0, 0})
+	return slices.Concat(binary.BigEndian.AppendUint64(nil, handoverVersion), state, []byte{0, 0})
 }
 
 // code describes everything before the trailer.
 func (s *conferenceState) code(c *plain.Coder) {
-	if plain.Int(c, &s.Version); s.Version < versionVarints || s.Version > versionTrailer {
+	if plain.Int(c, &s.Version); s.Version != handoverVersion {
 		c.Fail()
 		return
 	}
@@ -169,9 +161,6 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 	e.Peer.Code(c)
 	plain.Int(c, &e.Peer.Estimate)
 	plain.Int(c, &e.Peer.Skips)
-	if s.Version == versionAudioFeedback {
-		c.Bool(&e.Peer.Extensions.AudioLacksTransportCC)
-	}
 	plain.List(c, &e.Own, func(c *plain.Coder, p *publicationState) {
 		plain.Text(c, &p.ID)
 		plain.Text(c, &p.Source)
@@ -201,10 +190,8 @@ func (s *conferenceState) codeEndpoint(c *plain.Coder, e *endpointState) {
 	plain.Int(c, &e.Videos)
 	plain.Int(c, &e.SpeakerRank)
 	plain.Int(c, &e.Ranking)
-	if s.Version >= versionData {
-		c.Blob(&e.DTLS)
-		c.Blob(&e.Data)
-	}
+	c.Blob(&e.DTLS)
+	c.Blob(&e.Data)
 }
 
 func codeAddrPort(c *plain.Coder, a *netip.AddrPort) {

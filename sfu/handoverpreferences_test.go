@@ -86,7 +86,7 @@ func TestCheckpointWorkDoesNotGrowWithPreferences(t *testing.T) {
 		t.Error("unchanged preferences were encoded again")
 	}
 	countAllocations := func(preferences []byte) float64 {
-		st := &conferenceState{Version: versionTrailer, Tracks: make([]TrackID, tracks)}
+		st := &conferenceState{Version: handoverVersion, Tracks: make([]TrackID, tracks)}
 		w := plain.NewWriter(nil)
 		w.UseVarints()
 		st.codeEndpoint(w, &endpointState{Preferences: preferences})

@@ -36,11 +36,9 @@ func TestUnknownTrailerField(t *testing.T) {
 	}
 }
 
-// The layouts of release 1.2.0 are unchanged, and the trailer's version loses nothing of them.
-func TestReleasedLayoutsAreUnchanged(t *testing.T) {
+func TestReleasedLayoutIsUnchanged(t *testing.T) {
 	for name, want := range readGoldenHandovers(t) {
-		withTrailer := must.Get(sfu.Reencode(want, 15))(t)
-		if !bytes.Equal(must.Get(sfu.Reencode(withTrailer, int(want[7])))(t), want) {
+		if !bytes.Equal(must.Get(sfu.Reencode(want))(t), want) {
 			t.Errorf("%s is written differently", name)
 		}
 	}

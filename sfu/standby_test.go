@@ -56,7 +56,7 @@ func openSocketAt(t testing.TB, ip net.IP) (*net.UDPConn, netip.AddrPort) {
 
 func readGoldenHandovers(t testing.TB) map[string][]byte {
 	names, _ := filepath.Glob("testdata/handover-*.bin")
-	if len(names) < 4 {
+	if len(names) < 2 {
 		t.Fatalf("golden files: %v", names)
 	}
 	out := make(map[string][]byte)
@@ -68,8 +68,7 @@ func readGoldenHandovers(t testing.TB) map[string][]byte {
 	return out
 }
 
-// Handovers written by the released versions activate with their keys, tracks and slots. The
-// files with a release in their name come from TestWriteGoldenHandovers at that release's commit.
+// Released handovers activate with their keys, tracks and slots.
 func TestGoldenHandovers(t *testing.T) {
 	for name, b := range readGoldenHandovers(t) {
 		t.Run(name, func(t *testing.T) {

@@ -42,14 +42,6 @@ type attendanceTotals struct {
 var attendanceFields = []checkpointField{
 	declareRoomField("attendance/", asAttendance, func(r *room) *attendance.List { return &r.attendance.list }),
 	declareRoomField("attendance-totals", omitZero(asJSON[attendanceTotals]()), func(r *room) *attendanceTotals { return &r.attendance.totals }),
-	deriveOnRestore(func(r *room) {
-		if a := &r.attendance; len(a.list.GetRecords()) == 0 { // release 1.2.0 keeps no attendance
-			a.totals.Meeting = r.admission.access.meeting.firstEpoch
-			for _, sess := range r.seated {
-				a.addSession(sess)
-			}
-		}
-	}),
 }
 
 // asAttendance takes as many numbered slots as it needs.

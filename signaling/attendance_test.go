@@ -131,15 +131,6 @@ func TestNextMeetingHasItsOwnAttendance(t *testing.T) {
 	})
 }
 
-func TestAttendanceStartsWithThosePresentAfterAnUpgrade(t *testing.T) {
-	inBubble(t, nil, func(t *testing.T, p *nodePair) {
-		ann := p.member("Ann", true)
-		p.failOver(setKey(t, p.replicate().Expose(), "attendance/0", ""))
-		ann.follow()
-		ann.wantAttendance("Ann 0s+")
-	})
-}
-
 func FuzzAttendanceField(f *testing.F) {
 	var l attendance.List
 	for i := range attendeesPerSlot + 1 {

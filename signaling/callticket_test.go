@@ -285,19 +285,3 @@ func TestGatewaysReportEndsACall(t *testing.T) {
 		v.wantEvents(silent, "answered ended:hangup")
 	})
 }
-
-// A node of release 1.2.0 knows neither the token's audience nor the checkpoint's field.
-func TestEarlierReleaseRefusesCalls(t *testing.T) {
-	withVisit(t, wire.EncryptionOff, func(t *testing.T, v *visit) {
-		r := v.at.svc.room(v.at.room)
-		check := func() error {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			return captureFields(r).checkRequired(nil)
-		}
-		labmust.Succeed(t, check())
-		if _, ok := verifyTelephoneToken(v.tokens.Tokens, v.placeCall("a").token); ok || check() == nil {
-			t.Error("a node that does not list calls would serve the telephone")
-		}
-	})
-}

@@ -11,14 +11,8 @@ import (
 	"github.com/sotto-edge/sotto/sfu/transport"
 )
 
-// The versions of a Checkpoint. Their layouts do not change: new state goes into roomFields.
-const (
-	oldestCheckpointVersion = 1 // release 1.2.0 writes it for a meeting without telephones
-	checkpointVersion       = 3 // is written, and has the layout of version 2
-	// separateFieldsVersion gives the fields a map of their own. It is only read, as long as release
-	// 1.2.0 can be a standby.
-	separateFieldsVersion = 4
-)
+// checkpointVersion names the layout of a Checkpoint, which does not change: new state goes into roomFields.
+const checkpointVersion = 3
 
 // MaxCheckpointBytes limits a Checkpoint. To stay below it, Export leaves out the oldest events of
 // the sessions that lag most; their clients then join again after a takeover.
@@ -135,9 +129,8 @@ func readEnvelope(b []byte) (envelope, error) {
 	r := plain.NewReader(b)
 	e.code(r)
 	switch err := r.End(); {
-	case e.version < oldestCheckpointVersion || e.version > separateFieldsVersion:
-		return envelope{}, fmt.Errorf("%w: it has version %d, and this release reads %d to %d",
-			ErrCheckpoint, e.version, oldestCheckpointVersion, separateFieldsVersion)
+	case e.version != checkpointVersion:
+		return envelope{}, fmt.Errorf("%w: it has version %d, and this release reads %d", ErrCheckpoint, e.version, checkpointVersion)
 	case err != nil:
 		return envelope{}, fmt.Errorf("%w: %w", ErrCheckpoint, err)
 	case e.room == "":

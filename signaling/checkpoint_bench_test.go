@@ -69,7 +69,7 @@ func BenchmarkCheckpoint(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				e, _ := readEnvelope(c.Expose())
-				_, err := readRoomState(e.state, e.version, time.Now())
+				_, err := readRoomState(e.state, time.Now())
 				check(err)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -55,30 +56,21 @@ func TestCheckpointGolden(t *testing.T) {
 	if *updateCheckpoint {
 		writeGolden(t)
 	}
-	for version := oldestCheckpointVersion; version <= checkpointVersion; version++ {
-		inBubble(t, nil, func(t *testing.T, p *nodePair) {
-			golden := readGolden(t, version, "bin")
-			r := restoreOffline(t, p, golden)
-			got := map[string]bool{}
-			for _, line := range dumpRoom(r, 0) {
-				got[line] = true
+	inBubble(t, nil, func(t *testing.T, p *nodePair) {
+		golden := readGolden(t, checkpointVersion, "bin")
+		got := dumpRoom(restoreOffline(t, p, golden), 0)
+		for line := range strings.Lines(string(readGolden(t, checkpointVersion, "txt"))) {
+			if !slices.Contains(got, strings.TrimSuffix(line, "\n")) {
+				t.Errorf("lost %s", line)
 			}
-			for line := range strings.Lines(string(readGolden(t, version, "txt"))) {
-				if !got[strings.TrimSuffix(line, "\n")] {
-					t.Errorf("version %d lost %s", version, line)
-				}
-			}
-			if version != checkpointVersion {
-				return
-			}
-			e, _ := readEnvelope(golden)
-			st, _ := readRoomState(e.state, version, time.Now())
-			w := plain.NewWriter(nil)
-			if st.code(w, version, time.Now()); !bytes.Equal(w.Bytes(), e.state) {
-				t.Error("the format has changed; see checkpointVersion")
-			}
-		})
-	}
+		}
+		e, _ := readEnvelope(golden)
+		st, _ := readRoomState(e.state, time.Now())
+		w := plain.NewWriter(nil)
+		if st.code(w, time.Now()); !bytes.Equal(w.Bytes(), e.state) {
+			t.Error("the format has changed; see checkpointVersion")
+		}
+	})
 }
 
 func writeGolden(t *testing.T) {
@@ -133,7 +125,7 @@ func TestMalformedCheckpointChangesNothing(t *testing.T) {
 		}
 		e, _ := readEnvelope(good.Expose())
 		newer, cut, foreign := e, e, e
-		newer.version, cut.state, foreign.room = separateFieldsVersion+1, e.state[:len(e.state)-1], "another"
+		newer.version, cut.state, foreign.room = checkpointVersion+1, e.state[:len(e.state)-1], "another"
 		for want, b := range map[string][]byte{
 			"malformed":         nil,
 			"this release read": encodeEnvelope(newer),

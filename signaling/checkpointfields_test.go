@@ -21,7 +21,7 @@ import (
 // rewriteCheckpoint restores a room, and returns its fields and its encoded state before anything has run in it.
 func rewriteCheckpoint(t *testing.T, e envelope) (fields []string, state []byte) {
 	inBubble(t, nil, func(t *testing.T, p *nodePair) {
-		st := labmust.Get(readRoomState(e.state, e.version, time.Now()))(t)
+		st := labmust.Get(readRoomState(e.state, time.Now()))(t)
 		r := newRestoration(p.svc, e.room, st, nil).room
 		p.svc.rooms[r.id] = r
 		defer r.meeting.Abandon()
@@ -39,17 +39,17 @@ func rewriteCheckpoint(t *testing.T, e envelope) (fields []string, state []byte)
 	return fields, state
 }
 
-// The golden files have every field of commit d8ad9129, as it wrote and restored them. They never change.
+// The golden files have every field of commit d8ad9129, as release 1.3.0 writes and restores them. They never change.
 // Two fields about rejoin tokens are no longer read.
 func TestReleasedFieldsKeepTheirBytes(t *testing.T) {
 	e := labmust.Get(readEnvelope(readTestdata(t, "checkpoint-fields.bin")))(t)
 	fields, state := rewriteCheckpoint(t, e)
 	now := time.Now()
-	st, w := labmust.Get(readRoomState(e.state, e.version, now))(t), plain.NewWriter(nil)
+	st, w := labmust.Get(readRoomState(e.state, now))(t), plain.NewWriter(nil)
 	maps.DeleteFunc(st.fields, func(key, _ string) bool {
 		return strings.HasPrefix(key, "rejoined/") || strings.HasPrefix(key, "has-token/")
 	})
-	st.code(w, checkpointVersion, now)
+	st.code(w, now)
 	e.state = w.Bytes()
 	for line := range strings.Lines(string(readTestdata(t, "checkpoint-fields.txt"))) {
 		if !slices.Contains(fields, strings.TrimSuffix(line, "\n")) && !strings.Contains(line, ".rejoinedWith ") && !strings.Contains(line, ".hasToken ") {
@@ -70,9 +70,9 @@ func readTestdata(t testing.TB, name string) []byte {
 func setKey(t *testing.T, b []byte, key, value string) Checkpoint {
 	t.Helper()
 	now, e, w := time.Now(), labmust.Get(readEnvelope(b))(t), plain.NewWriter(nil)
-	st := labmust.Get(readRoomState(e.state, e.version, now))(t)
+	st := labmust.Get(readRoomState(e.state, now))(t)
 	st.fields[key] = value
-	st.code(w, e.version, now)
+	st.code(w, now)
 	e.state = w.Bytes()
 	return NewCheckpoint(encodeEnvelope(e))
 }
@@ -102,19 +102,6 @@ func TestUnknownRequiredFieldIsRefused(t *testing.T) {
 			}
 		}
 	})
-}
-
-// The next release can write the fields apart from the speakers.
-func TestSeparateFieldsAreRead(t *testing.T) {
-	now, shared := time.Now(), labmust.Get(readEnvelope(readTestdata(t, "checkpoint-fields.bin")))(t)
-	st, w := labmust.Get(readRoomState(shared.state, shared.version, now))(t), plain.NewWriter(nil)
-	st.speakers["breakout"] = "p_1"
-	st.code(w, separateFieldsVersion, now)
-	e := labmust.Get(readEnvelope(encodeEnvelope(envelope{version: separateFieldsVersion, room: shared.room, state: w.Bytes()})))(t)
-	got := labmust.Get(readRoomState(e.state, e.version, now))(t)
-	if !maps.Equal(got.speakers, st.speakers) || !maps.Equal(got.fields, st.fields) {
-		t.Errorf("read the speakers %v and %d of %d fields", got.speakers, len(got.fields), len(st.fields))
-	}
 }
 
 func TestRequiredFieldNeedsItsOwnDeclaration(t *testing.T) {
@@ -153,7 +140,7 @@ func TestFieldNamesDoNotOverlap(t *testing.T) {
 func FuzzCheckpointField(f *testing.F) {
 	golden := readTestdata(f, "checkpoint-fields.bin")
 	e := labmust.Get(readEnvelope(golden))(f)
-	fields := labmust.Get(readRoomState(e.state, e.version, time.Now()))(f).fields
+	fields := labmust.Get(readRoomState(e.state, time.Now()))(f).fields
 	keys := slices.Sorted(maps.Keys(fields))
 	const limit = 1000
 	for i, key := range keys {
@@ -162,6 +149,6 @@ func FuzzCheckpointField(f *testing.F) {
 	f.Fuzz(func(t *testing.T, i uint8, value string) {
 		c := setKey(t, golden, keys[int(i)%len(keys)], value[:min(len(value), limit)])
 		_, state := rewriteCheckpoint(t, labmust.Get(readEnvelope(c.Expose()))(t))
-		labmust.Get(readRoomState(state, checkpointVersion, time.Now()))(t)
+		labmust.Get(readRoomState(state, time.Now()))(t)
 	})
 }

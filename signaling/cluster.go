@@ -35,7 +35,7 @@ const maxSessionID = 64
 // newSessionID returns an id of the form s_RANDOM_ROOM, by which any node can route a resume. A
 // room id that does not fit is left out.
 func newSessionID(room string) string {
-	session := id.New(claimsSessionPrefix)
+	session := id.New("s_1") // the digit tells release 1.3.0 that the resume token has claims
 	if len(session)+1+len(room) > maxSessionID {
 		return session
 	}

@@ -50,8 +50,7 @@ type admissionRequest struct {
 	link string
 
 	// Of wayReturn.
-	issuedAtMs int64  // of the token
-	session    string // the ID of the lost session
+	issuedAtMs int64 // of the token
 
 	// Of wayStay.
 	viewer  bool // it cannot knock
@@ -190,7 +189,7 @@ func (d decision) checkToken(p *Principal) *wire.Error {
 // checkRemoval returns the final verdict for a person who was removed or revoked, or the zero value.
 func (d decision) checkRemoval(q admissionRequest) verdict {
 	p, admission := q.principal, q.principal.credential.Admission
-	r, recorded := d.removals.Find(admission.Person, p.pass.Holder, p.pass.ID, q.session)
+	r, recorded := d.removals.Find(admission.Person, p.pass.Holder, p.pass.ID)
 	cause := q.revoked
 	if cause == "" && q.way != wayWait { // a non-member may knock
 		cause = d.owner.findEnd(p)

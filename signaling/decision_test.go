@@ -374,42 +374,6 @@ func TestRemovalDuringAnOutageIsStoredLater(t *testing.T) {
 	})
 }
 
-func TestSessionWithoutClaimsLearnsOfItsEnd(t *testing.T) {
-	w := newWorld(t, nil)
-	host, ann, bob := w.member("Host", true), w.member("Ann", false), w.member("Bob", false)
-	for _, c := range []*client{ann, bob} { // as after a takeover from a node whose tokens have no claims
-		sess := w.svc.room(w.room).member(c.join.Participant)
-		w.svc.unregister(sess)
-		sess.id = strings.Replace(sess.id, claimsSessionPrefix, "s_", 1)
-		c.join.Session = sess.id
-		w.svc.register(sess)
-	}
-	ann.disconnect()
-	bob.disconnect()
-	must[*wire.ModerateOK](host, &wire.Moderate{Action: wire.ActionRemove, Participant: ann.join.Participant})
-	must[*wire.EndMeetingOK](host, &wire.EndMeeting{})
-	w.connect().wantDismissal(ann.resumption(0), wire.Removed{Reason: wire.RemovedByHost})
-	w.connect().wantDismissal(bob.resumption(0), wire.Removed{Reason: wire.RemovedEnded})
-	w.connect().refused(wire.MeetingEnded, &wire.Join{Version: 1, Token: w.joinToken(false), Name: "Bob", Pass: bob.join.Pass, Rejoin: true})
-}
-
-func TestRejoinTokenOfRelease110(t *testing.T) {
-	withSites(t, true, func(t *testing.T, s *sites) {
-		host, ann := s.newHost("host"), s.newVisitor("ann")
-		s.gather(s.center, host)
-		host.setDoor(false, true)
-		claims := credential.ReadClaims(s.tokens.Signer, host.pass, token.Pass)
-		claims.Name, claims.Subject, claims.Role = "", "h_earlier", string(wire.RoleParticipant)
-		earlier := labmust.Get(s.tokens.Signer.Sign(claims))(t)
-		ann.pass = earlier
-		s.want(ann.enter(s.center), entered)
-		ann.leave()
-		s.removeSubject(s.center, "ann")
-		ann.pass = earlier
-		s.want(ann.enter(s.center), wire.RoomLocked)
-	})
-}
-
 func TestForgedResumeTokenRevealsNothing(t *testing.T) {
 	withSites(t, true, func(t *testing.T, s *sites) {
 		ann := s.newVisitor("ann")
@@ -422,7 +386,7 @@ func TestForgedResumeTokenRevealsNothing(t *testing.T) {
 		forged.ResumeToken = "x" + forged.ResumeToken
 		s.center.dial().refused(wire.SessionGone, forged)
 		forged = ann.resumption(0)
-		forged.Session = strings.Replace(forged.Session, claimsSessionPrefix, "s_a", 1)
+		forged.Session = strings.Replace(forged.Session, "s_1", "s_a", 1)
 		s.center.dial().refused(wire.SessionGone, forged)
 	})
 }

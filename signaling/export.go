@@ -162,7 +162,7 @@ func writeRoomState(w *plain.Coder, r *room, now time.Time) {
 	if size > maxStateBytes/2 {
 		st, _ = captureRoom(r, maxStateBytes/2/len(r.seated))
 	}
-	st.code(w, checkpointVersion, now)
+	st.code(w, now)
 	recycleSessionList(st.sessions)
 }
 
@@ -171,7 +171,7 @@ func writeRoomState(w *plain.Coder, r *room, now time.Time) {
 func captureRoom(r *room, logBytes int) (*roomState, int) {
 	st := &roomState{
 		closed: r.closed, speakers: r.speakers, fields: captureFields(r), recording: r.recording, metadata: r.metadata, group: r.encryption.group,
-		lobby: r.lobby.queue, chat: r.chat.log, restrictions: r.rules.listQuiet(), decisions: r.lobby.decisions,
+		lobby: r.lobby.queue, chat: r.chat.log, decisions: r.lobby.decisions,
 		reactions: r.reactions.board, breakouts: r.breakouts.set, broadcast: r.broadcast.state,
 		sessions: slices.Grow(getSessionList(), len(r.seated)),
 	}

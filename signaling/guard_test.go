@@ -88,8 +88,7 @@ func TestGuardAdmitsEncryptingClientsAsUsual(t *testing.T) {
 		host.setDoor(true, false)
 		declares, joins := p.connect(), p.connect()
 		must[*wire.KnockOK](declares, &wire.Knock{Version: 1, Token: p.joinToken(false), Name: "Ann", E2EE: wire.E2EEVersion})
-		// A released SDK declares it only in join, and knocks on another connection.
-		p.connect().refused(wire.InLobby, &wire.Join{Version: 1, Token: p.joinToken(false), Name: "Ben", E2EE: wire.E2EEVersion})
+		joins.refused(wire.InLobby, &wire.Join{Version: 1, Token: p.joinToken(false), Name: "Ben", E2EE: wire.E2EEVersion})
 		must[*wire.KnockOK](joins, &wire.Knock{Version: 1, Token: p.joinToken(false), Name: "Ben"})
 		declares.forget()
 		joins.forget()

@@ -153,9 +153,6 @@ func (l *Link) dispatch(ctx context.Context, f wire.Frame) *wire.Error {
 		if err = l.svc.joinQueue.joinInTurn(ctx, l, f.ID, r); err == nil && l.lobby != nil {
 			l.lobby.withdraw(l.knockID, l)
 		}
-		if err != nil && err.Code == wire.InLobby {
-			l.svc.declarations.record(declaration{l.from, r.Name}, l.encrypts)
-		}
 	case *wire.Knock:
 		err = l.svc.knock(ctx, l, f.ID, r)
 	case *wire.Resume:

@@ -64,7 +64,7 @@ func (s *Service) knock(ctx context.Context, l *Link, reqID int64, q *wire.Knock
 	} else if p.isAuthenticatedTelephone() {
 		k.Knock, k.Authenticated = lobby.AuthenticatedPrefix+k.Knock, true
 	}
-	k.Unencrypted = !p.telephone.is && !l.encrypts && q.E2EE != wire.E2EEVersion && !s.declarations.contains(declaration{l.from, q.Name})
+	k.Unencrypted = !p.telephone.is && !l.encrypts && q.E2EE != wire.E2EEVersion
 	if q.ResumeToken != "" {
 		if knock, ok := r.lobby.reattach(l, reqID, q.ResumeToken); ok {
 			s.exit(r) // the entry has its own reference

@@ -63,7 +63,7 @@ func (m *roomMerge) noteCut() bool {
 }
 
 // ranAtSite reports whether this meeting ran in a region that was cut off at or after a time. An empty
-// region, as in a rejoin token of release 1.1.0, matches any.
+// region matches any.
 func (m *roomMerge) ranAtSite(region string, sinceMs int64) bool {
 	return m.cutOffAtMs != 0 && m.cutOffAtMs >= sinceMs && (region == m.cutOffRegion || region == "" || m.cutOffRegion == "")
 }

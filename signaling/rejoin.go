@@ -80,16 +80,9 @@ func (j *roomRejoins) readRejoinToken(ctx context.Context, text string) (e earli
 		e.issuedAtMs = claims.Expires.Add(-PassLife).UnixMilli()
 	}
 	e.pass.ID, e.serial = cutSerial(e.pass.ID)
-	e.serial = cmp.Or(e.serial, e.issuedAtMs) // serial numbers follow the clock, and release 1.2.0 has none
-	admission := cmp.Or(credential.ParseAdmission(claims.Name), deriveAdmission(e.pass.Holder, e.issuedAtMs))
+	admission := credential.ParseAdmission(claims.Name)
 	e.credential.Admission, e.issuedAtMs = admission, max(e.issuedAtMs, admission.AtMs) // expiry is in whole seconds
-	return e, !e.expired || claims.Room == room
-}
-
-// deriveAdmission returns the admission of a token of release 1.1.0, which has none. Its holder shows
-// whether its site was cut off.
-func deriveAdmission(holder string, atMs int64) credential.Admission {
-	return credential.Admission{Person: holder, AtMs: atMs, CutOff: strings.HasPrefix(holder, "c_")}
+	return e, admission.Person != "" && (!e.expired || claims.Room == room)
 }
 
 // applyRejoinToken gives the principal the claims of a new rejoin token. If an earlier token still admits,

@@ -119,9 +119,6 @@ func listSessionRecords(sess *Session, cause removal.Cause, atMs int64) []remova
 	if !isAudience(sess.broadcast, *p) { // which has the admission of its host
 		records = append(records, removal.Record{Key: p.credential.Admission.Person, Cause: cause, AtMs: atMs})
 	}
-	if !sess.direct && !hasResumeClaims(sess.id) {
-		records = append(records, removal.Record{Key: sess.id, Cause: cause, AtMs: atMs})
-	}
 	return records
 }
 
@@ -244,21 +241,18 @@ func (m *roomRemovals) clearAccount(ctx context.Context, op *roomgate.Operation,
 }
 
 // recordEnd ends every admission so far, also on the other side of a partition, and clears a lock that was
-// set during the meeting. The tokens of an earlier release need records of their own. It takes the room's lock.
+// set during the meeting. It takes the room's lock.
 func (m *roomRemovals) recordEnd(ctx context.Context, op *roomgate.Operation) *wire.Error {
 	r := m.room
 	r.mu.Lock()
 	at := m.GetNextTime("", time.Now())
-	var records []removal.Record
 	for _, sess := range r.seated {
-		if at = max(at, sess.principal.credential.Admission.AtMs); !sess.direct && !hasResumeClaims(sess.id) {
-			records = append(records, listSessionRecords(sess, removal.Ended, at)...)
-		}
+		at = max(at, sess.principal.credential.Admission.AtMs)
 	}
 	if m.isEnding = true; r.admission.getRestrictions().includesLock() {
 		r.admission.policy.Locked = false
 	}
-	m.record(append(records, removal.Record{Key: removal.EndKey, Cause: removal.Ended, AtMs: at})...)
+	m.record(removal.Record{Key: removal.EndKey, Cause: removal.Ended, AtMs: at})
 	r.mu.Unlock()
 	return m.storeRecords(ctx, op)
 }

@@ -58,7 +58,7 @@ func newRestoration(s *Service, id string, st *roomState, endpoints map[sfu.Part
 	x.restoreGroup()
 	maps.Copy(r.speakers, st.speakers)
 	st.fields.restore(r)
-	r.rules.restore(st.restrictions)
+	r.rules.restore()
 	x.lost = append(x.lost, r.broadcast.link.finishRestore()...)
 	r.users = 1 + len(r.seated) + r.lobby.queue.Len()
 	if x.audience != nil {

@@ -17,15 +17,9 @@ import (
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
-// claimsSessionPrefix starts the ID of a session whose resume token names its admission and its meeting.
-// The random part of an ID has no digit 1.
-const claimsSessionPrefix = "s_1"
-
 var resumeFields = []checkpointField{
 	declareSessionField("resume/", omitZero(asDecimal), func(s *Session) *int64 { return &s.resumeID }),
 }
-
-func hasResumeClaims(session string) bool { return strings.HasPrefix(session, claimsSessionPrefix) }
 
 // issueResumeToken returns a secret that is followed by signed claims, by which any node can
 // tell a client what became of a session that no longer exists.
@@ -40,12 +34,12 @@ func computeResumeTag(signer *token.Signer, session, text string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// readResumeToken returns the claims of a resume token. Those of a session without claims are empty.
+// readResumeToken returns the claims of a resume token.
 func (c *Config) readResumeToken(session, text string) (claims credential.Credential, ok bool) {
 	claims.Links = math.MaxInt64
 	fields := strings.Split(text, "~")
-	if !hasResumeClaims(session) || len(fields) != 4 {
-		return claims, !hasResumeClaims(session)
+	if len(fields) != 4 {
+		return claims, false
 	}
 	tag := computeResumeTag(c.Tokens.Signer, session, strings.Join(fields[:3], "~"))
 	claims.Meeting.Epoch, _ = strconv.ParseInt(fields[1], 36, 64) // the tag covers it
@@ -107,12 +101,12 @@ func (s *Service) explainLoss(ctx context.Context, l *Link, reqID int64, q *wire
 		return sessionGone()
 	}
 	a, err := s.readAdmission(ctx, roomID)
-	if errors.Is(err, ErrDatabaseUnavailable) && hasResumeClaims(q.Session) { // a join would fail too
+	if errors.Is(err, ErrDatabaseUnavailable) { // a join would fail too
 		return s.public(err, "load the admission policy")
 	} else if err != nil {
 		return sessionGone()
 	}
-	v := a.ask(admissionRequest{way: wayReturn, principal: &Principal{credential: claims}, issuedAtMs: claims.Admission.AtMs, session: q.Session})
+	v := a.ask(admissionRequest{way: wayReturn, principal: &Principal{credential: claims}, issuedAtMs: claims.Admission.AtMs})
 	if v.final == nil {
 		return sessionGone()
 	}

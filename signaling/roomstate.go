@@ -26,24 +26,23 @@ import (
 // roomState is the signaling state in a checkpoint; new state goes into roomFields instead. For
 // an export it shares memory with the room, and is written under the room's lock.
 type roomState struct {
-	closed       bool
-	speakers     map[string]string // by breakout ID
-	fields       fieldMap
-	recording    wire.RecordingState
-	metadata     string
-	admission    *Door        // nil until loaded
-	group        *group.Group // nil until loaded
-	connector    *connectorState
-	lobby        lobby.Queue
-	decisions    lobby.Decisions
-	chat         chat.Log
-	restrictions chat.Restrictions
-	reactions    reaction.Board
-	breakouts    breakout.Set
-	broadcast    broadcast.State
-	viewers      []viewerState
-	bodies       [][]byte       // of the events in the sessions' logs, each once
-	sessions     []sessionState // the roster, in join order
+	closed    bool
+	speakers  map[string]string // by breakout ID
+	fields    fieldMap
+	recording wire.RecordingState
+	metadata  string
+	admission *Door        // nil until loaded
+	group     *group.Group // nil until loaded
+	connector *connectorState
+	lobby     lobby.Queue
+	decisions lobby.Decisions
+	chat      chat.Log
+	reactions reaction.Board
+	breakouts breakout.Set
+	broadcast broadcast.State
+	viewers   []viewerState
+	bodies    [][]byte       // of the events in the sessions' logs, each once
+	sessions  []sessionState // the roster, in join order
 }
 
 type connectorState struct {
@@ -106,16 +105,10 @@ type replyState struct {
 	frame []byte
 }
 
-func (st *roomState) code(c *plain.Coder, version int, now time.Time) {
-	c.SetVersion(version)
+func (st *roomState) code(c *plain.Coder, now time.Time) {
 	c.UseVarints()
 	c.Bool(&st.closed)
-	if c.Before(separateFieldsVersion) {
-		st.codeSharedMap(c)
-	} else {
-		coding.Map(c, &st.speakers, plain.Text[string])
-		coding.Map(c, (*map[string]string)(&st.fields), plain.Text[string])
-	}
+	st.codeSharedMap(c)
 	c.Bool(&st.recording.Active)
 	plain.Int(c, &st.recording.Since)
 	plain.Text(c, &st.recording.By)
@@ -142,7 +135,7 @@ func (st *roomState) code(c *plain.Coder, version int, now time.Time) {
 	st.lobby.Code(c)
 	st.decisions.Code(c, now)
 	st.chat.Code(c)
-	st.restrictions.Code(c)
+	coding.Map(c, new(map[string]bool), (*plain.Coder).Bool) // unused
 	st.reactions.Code(c)
 	st.breakouts.Code(c)
 	st.broadcast.Code(c)
@@ -252,11 +245,9 @@ func codePrincipal(c *plain.Coder, p *Principal) {
 	plain.Text(c, &p.pass.Role)
 	plain.Text(c, &p.pass.Holder)
 	plain.Text(c, &p.pass.ID)
-	if !c.Before(2) {
-		c.Bool(&p.telephone.is)
-		plain.Text(c, &p.telephone.sponsor)
-		plain.Text(c, &p.telephone.admission)
-	}
+	c.Bool(&p.telephone.is)
+	plain.Text(c, &p.telephone.sponsor)
+	plain.Text(c, &p.telephone.admission)
 }
 
 func codeTrack(c *plain.Coder, t *wire.Track) {
@@ -271,9 +262,9 @@ func codeTrack(c *plain.Coder, t *wire.Track) {
 }
 
 // readRoomState decodes and validates a state. Its byte slices share memory with b.
-func readRoomState(b []byte, version int, now time.Time) (*roomState, error) {
+func readRoomState(b []byte, now time.Time) (*roomState, error) {
 	st, r := &roomState{sessions: getSessionList()}, plain.NewReader(b)
-	st.code(r, version, now)
+	st.code(r, now)
 	err := r.End()
 	if err == nil {
 		err = cmp.Or(st.fields.checkRequired(roomFields), st.validate())

@@ -10,7 +10,6 @@ import (
 
 	"github.com/sotto-edge/sotto/signaling/apptoken"
 	"github.com/sotto-edge/sotto/signaling/credential"
-	"github.com/sotto-edge/sotto/signaling/internal/chat"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/internal/rules"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
@@ -299,34 +298,10 @@ func (rr *roomRules) handleRequest(ctx context.Context, op *roomgate.Operation, 
 	return &wire.SetRulesOK{}, nil
 }
 
-// listQuiet returns the form in which release 1.2.0 reads from a checkpoint whose chat is disabled.
-func (rr *roomRules) listQuiet() (quiet chat.Restrictions) {
-	for _, sess := range rr.room.seated {
-		if sess.rules.announced.isQuiet {
-			quiet.Disable(sess.principal.Person())
-		}
-	}
-	return quiet
-}
-
-// restore completes a restored room. It takes over the chat bans in a checkpoint of release 1.2.0.
-func (rr *roomRules) restore(quiet chat.Restrictions) {
-	r, changes := rr.room, map[string]rules.Change{}
-	for holder := range quiet.List() {
-		person := holder
-		if sessions := r.admission.access.listSessions(holder); len(sessions) > 0 {
-			if rr.describeStatus(sessions[0]).isQuiet {
-				continue
-			}
-			person = identifyForRules(&sessions[0].principal)
-		}
-		changes[removal.QuietPrefix+person] = rules.Change{Impose: rules.Quiet}
-	}
-	if len(changes) > 0 {
-		rr.replaceOverrides(changes)
-	}
+// restore completes a restored room.
+func (rr *roomRules) restore() {
 	rr.announced = rr.findRoomRules()
-	for _, sess := range r.seated {
+	for _, sess := range rr.room.seated {
 		sess.rules.announced = rr.describeStatus(sess)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/causes"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/apptoken"
-	"github.com/sotto-edge/sotto/signaling/internal/chat"
 	"github.com/sotto-edge/sotto/signaling/wire"
 	labmust "github.com/sotto-edge/sotto/test/lab/must"
 )
@@ -402,26 +401,5 @@ func TestRulesAreSetBeforehand(t *testing.T) {
 	w.wantForwarded(ann.join.Participant)
 	if diff := cmp.Diff(wire.Rules{Microphone: new(false), Camera: new(false)}, labmust.Get(change(w.host, nil))(t).Rules); diff != "" {
 		t.Errorf("rules (-want +got):\n%s", diff)
-	}
-}
-
-func TestChatBansOfRelease120AreKept(t *testing.T) {
-	w := newWorld(t, nil)
-	_, ann, ben := w.member("Host", true), w.member("Ann", false), w.member("Ben", false)
-	r := w.svc.room(w.room)
-	var quiet chat.Restrictions
-	r.mu.Lock()
-	quiet.Disable(r.seated[1].principal.Person())
-	quiet.Disable(r.seated[2].principal.Person())
-	r.mu.Unlock()
-	must[*wire.LeaveOK](ben, &wire.Leave{})
-	r.mu.Lock()
-	r.rules.restore(quiet)
-	written := r.rules.listQuiet()
-	r.mu.Unlock()
-	ann.wantForbidden(causes.ChatDisabled, &wire.Chat{Text: "x"})
-	w.member2(ben.join.Pass).wantForbidden(causes.ChatDisabled, &wire.React{Emoji: "👍"})
-	if n := len(slices.Collect(written.List())); n != 1 {
-		t.Errorf("a standby of that release gets %d bans, want the one of the participant who is present", n)
 	}
 }

@@ -12,27 +12,14 @@ import (
 
 // The moderation action quiet adds to the rules until unquiet or the end of the meeting.
 
-// listQuietKeys returns the keys under which a person can be quiet. The second is for the bans of
-// release 1.2.0, which name only the holder of a rejoin token.
-func listQuietKeys(p *Principal) [2]string {
-	return [...]string{removal.QuietPrefix + identifyForRules(p), removal.QuietPrefix + p.Person()}
-}
-
 // findQuiet returns what quiet forbids one person, apart from a quiet for everyone.
-func (rr *roomRules) findQuiet(p *Principal) (quiet rules.Set) {
-	for _, key := range listQuietKeys(p) {
-		quiet |= rr.findOverride(key).Impose
-	}
-	return quiet
+func (rr *roomRules) findQuiet(p *Principal) rules.Set {
+	return rr.findOverride(removal.QuietPrefix + identifyForRules(p)).Impose
 }
 
 // planUnquiet returns the overrides that take some rules out of a person's quiet.
 func (rr *roomRules) planUnquiet(p *Principal, ended rules.Set) map[string]rules.Change {
-	changes := map[string]rules.Change{}
-	for _, key := range listQuietKeys(p) {
-		changes[key] = rules.Change{Impose: rr.findOverride(key).Impose &^ ended}
-	}
-	return changes
+	return map[string]rules.Change{removal.QuietPrefix + identifyForRules(p): {Impose: rr.findQuiet(p) &^ ended}}
 }
 
 func (rr *roomRules) setQuietForPerson(p *Principal, isQuiet bool) {

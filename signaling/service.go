@@ -31,10 +31,9 @@ type Service struct {
 	viewers  atomic.Int64 // of all rooms, now
 	stopped  atomic.Bool  // stopping, for those who hold a room's lock
 
-	declarations declarations
-	access       accessStore
-	joinQueue    joinQueue
-	starter      fanout.Starter // of the goroutines that an event starts for each session
+	access    accessStore
+	joinQueue joinQueue
+	starter   fanout.Starter // of the goroutines that an event starts for each session
 
 	telephony  Telephony  // nil: no dial-out and no dial-in numbers
 	captioners Captioners // nil: no captions connectors
@@ -59,7 +58,6 @@ type Service struct {
 
 type counters struct {
 	guardRefusals, credentialsEnded, whiteboardBytes, applicationRefusals         atomic.Int64
-	outdatedConnectors                                                            atomic.Int64
 	joins, resumes, expired, slow, violations, ingests, views, whiteboardRefusals atomic.Int64
 	ruleRefusals                                                                  atomic.Int64
 
@@ -103,8 +101,6 @@ type Stats struct {
 	CallRefusals     int64 `metric:"call_refusals_total" help:"Telephones that an application's meeting refused because their call had ended or their code was used."`
 
 	OwnerRefusals int64 `metric:"owner_refusals_total" help:"HTTP requests refused because the caller does not own the room or is not in its space, or because the room is suspended."`
-
-	OutdatedConnectors int64 `metric:"outdated_connectors_total" help:"Joins of streaming and captions connectors that were refused because their version is too old."`
 
 	StageInvitations int64 `metric:"stage_invitations_total" help:"Viewers invited to the stage."`
 	StageRefusals    int64 `metric:"stage_refusals_total" help:"Answers to an invitation to the stage that were refused."`
@@ -324,7 +320,6 @@ func (s *Service) Stats() Stats {
 	st.Viewers, st.Ingests, st.Views = int(s.viewers.Load()), s.counters.ingests.Load(), s.counters.views.Load()
 	st.ApplicationRefusals = s.counters.applicationRefusals.Load()
 	st.ApplicationCalls, st.CallCodes, st.CallRefusals = s.counters.applicationCalls.Load(), s.counters.callCodes.Load(), s.counters.callRefusals.Load()
-	st.OutdatedConnectors = s.counters.outdatedConnectors.Load()
 	st.StageInvitations, st.StageRefusals = s.counters.stageInvitations.Load(), s.counters.stageRefusals.Load()
 	st.Evicted = s.counters.evicted.Load()
 	st.Missed = s.lives.missed.Load()

@@ -122,7 +122,7 @@ func (s *Service) join(ctx context.Context, l *Link, reqID int64, r *wire.Join) 
 	if refusal != nil {
 		return refusal
 	}
-	if refusal := cmp.Or(p.requireName(name), s.checkConnectorVersion(p, r), permitRequest(p.application, r)); refusal != nil {
+	if refusal := cmp.Or(p.requireName(name), permitRequest(p.application, r)); refusal != nil {
 		s.exit(room)
 		return refusal
 	}

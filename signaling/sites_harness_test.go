@@ -206,7 +206,7 @@ type visitor struct {
 	isHost  bool
 	// hostToken is exchanged for each join token.
 	hostToken string
-	// isReleased makes it a client of release 1.1.0, which does not mark an automatic rejoin.
+	// isReleased makes it a client that does not mark an automatic rejoin.
 	isReleased bool
 	publish    []wire.Publication
 

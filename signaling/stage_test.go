@@ -153,7 +153,7 @@ func TestAGuestPassesTheLockAndGetsNoEarlierChat(t *testing.T) {
 		tokens, _ := ann.answer(s.center, wire.StageAnswer{Invitation: ann.invitation, Nonce: ann.nonce})
 		h.wantStates(wire.StageAccepted)
 		if credential.ReadClaims(s.tokens.Signer, tokens.Pass, token.Pass).Room != "" {
-			t.Error("release 1.2.0 would accept the guest's rejoin token")
+			t.Error("the guest's rejoin token passes for a participant's")
 		}
 		join := &wire.Join{Version: 1, Token: tokens.Token, Pass: tokens.Pass, Name: "Ann"}
 		s.center.dial().refused(wire.Forbidden, join)

@@ -92,7 +92,6 @@ type Standby struct {
 	mu         sync.Mutex
 	conference MediaStandby // nil while the meeting has none
 	state      []byte       // a valid roomState; empty if it cannot be activated
-	version    int          // of state
 	finished   bool         // activated or closed
 
 	// Guarded by the Service's lock.
@@ -107,7 +106,7 @@ func (s *Standby) Update(ctx context.Context, c Checkpoint) error {
 	e, err := readEnvelope(c.b)
 	if err == nil && len(e.state) > 0 {
 		var st *roomState
-		if st, err = readRoomState(e.state, e.version, time.Now()); err == nil {
+		if st, err = readRoomState(e.state, time.Now()); err == nil {
 			recycleSessionList(st.sessions)
 		}
 	}
@@ -127,7 +126,7 @@ func (s *Standby) Update(ctx context.Context, c Checkpoint) error {
 	default:
 		err = s.conference.Update(ctx, sfu.NewHandover(e.media))
 	}
-	if s.state, s.version = append(s.state[:0], e.state...), e.version; err != nil {
+	if s.state = append(s.state[:0], e.state...); err != nil {
 		s.state, err = nil, fmt.Errorf("signaling: update %s: %w", s.room, err)
 	}
 	s.svc.mu.Lock()
@@ -205,7 +204,7 @@ func (s *Standby) activate(ctx context.Context) (*room, error) {
 		endpoints = s.media.Adopt(ctx, s.room, local)
 	}
 	now := time.Now()
-	st, err := readRoomState(s.state, s.version, now)
+	st, err := readRoomState(s.state, now)
 	if err != nil { // Update has read the same bytes
 		s.media.MovableConference(s.room).Abandon()
 		return nil, err

@@ -1,11 +1,9 @@
 package signaling
 
 import (
-	"log/slog"
 	"strings"
 
 	"github.com/sotto-edge/sotto/internal/format/causes"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling/internal/group"
 	"github.com/sotto-edge/sotto/signaling/internal/lobby"
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
@@ -21,22 +19,6 @@ func (p Principal) isIngest() bool {
 }
 
 func (p Principal) isStreaming() bool { return p.isStreamOut() || p.isIngest() }
-
-// checkConnectorVersion refuses a streaming or captions connector that is older than version 1.2.0. A
-// connector reports no version, but its Go client has declared transient reactions since then.
-func (s *Service) checkConnectorVersion(p Principal, r *wire.Join) *wire.Error {
-	if !p.isStreaming() || r.Client != "go/1" || r.TransientReactions {
-		return nil
-	}
-	name := wire.ConnectorStreaming
-	if p.isCaptionsConnector() {
-		name = wire.ConnectorCaptions
-	}
-	err := version.RefusePeer("the " + name + " connector")
-	s.counters.outdatedConnectors.Add(1)
-	s.log.Error("signaling: connector refused", slog.String("room", p.Room), slog.Any("err", err))
-	return refuse(wire.Forbidden, err.Error(), "")
-}
 
 // replacesJob reports whether both stand for the same job of a connector. A room has one for captions.
 func (p Principal) replacesJob(old Principal) bool {

@@ -2,7 +2,6 @@ package signaling
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/sotto-edge/sotto/signaling/streamtoken"
@@ -42,23 +41,6 @@ func TestStreamOutJoinsAsConnector(t *testing.T) {
 		opened := must[*wire.BreakoutOpenOK](host, &wire.BreakoutOpen{Rooms: []wire.BreakoutPlan{{Name: "A", Participants: []string{second.Participant}}}})
 		if len(opened.Missing) != 1 {
 			t.Error("a stream was moved to a breakout room")
-		}
-	})
-}
-
-func TestOutdatedConnectorsAreRefused(t *testing.T) {
-	inBubble(t, nil, func(t *testing.T, p *nodePair) {
-		must[*wire.JoinOK](p.connect(), &wire.Join{Version: 1, Token: p.joinToken(true), Name: "An older Go client", Client: "go/1"})
-		for _, job := range []streamtoken.Job{{ID: "a"}, {ID: "b", Ingest: true}, {ID: "c", Captions: true}} {
-			for _, isOutdated := range []bool{true, false} {
-				reply := p.connect().ask(&wire.Join{Version: 1, Token: p.streamingToken(job), Name: "Connector", Client: "go/1", TransientReactions: !isOutdated})
-				if failure, ok := reply.(*wire.Failure); isOutdated != (ok && strings.Contains(failure.Error.Message, "connector is older than version 1.2.0")) {
-					t.Errorf("%+v, outdated %t: %+v", job, isOutdated, reply)
-				}
-			}
-		}
-		if got := p.svc.Stats().OutdatedConnectors; got != 3 {
-			t.Errorf("%d refusals", got)
 		}
 	})
 }

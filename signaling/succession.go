@@ -21,8 +21,6 @@ const (
 	saveDelayPerEntry = 100 * time.Microsecond
 )
 
-// These fields are not required, so that release 1.2.0 can be a standby during an upgrade. Their loss leaves a
-// token valid until its holder has a further one.
 var successionFields = []checkpointField{
 	declareRoomField("token-serial", omitZero(asDecimal), func(r *room) *int64 { return &r.admission.successions.lastSerial }),
 	declareSessionField("token-oldest/", omitZero(asDecimal), func(s *Session) *int64 { return &s.tokens.oldest }),

@@ -2,12 +2,9 @@ package signaling
 
 import (
 	"fmt"
-	"strconv"
 	"testing"
 	"time"
 
-	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -133,33 +130,6 @@ func TestUnacknowledgedDemotionLimitsEveryToken(t *testing.T) {
 			})
 		})
 	}
-}
-
-// Release 1.2.0 has stored that a participant missed a reset and a promotion. Its tokens have no serial number.
-func TestMissedTokenOfRelease120(t *testing.T) {
-	withSites(t, false, func(t *testing.T, s *sites) {
-		host, ann := s.newHost("host"), s.newVisitor("ann")
-		s.gather(s.center, host, ann)
-		host.setDoor(false, true)
-		ann.leave()
-		claims := credential.ReadClaims(s.tokens.Signer, ann.pass, token.Pass)
-		claims.ID = "v_earlier"
-		earlier := labmust.Get(s.tokens.Signer.Sign(claims))(t)
-		advanceClock(time.Second)
-		s.resetLinks(s.center)
-		s.center.stop()
-		at := strconv.FormatInt(time.Now().UnixMilli(), 10)
-		labmust.Succeed(t, s.center.rooms.updateDoor(t.Context(), s.center.room, func(d *Door) {
-			d.Barred = []string{claims.Subject, "at:" + at + ":role:" + claims.Subject, fmt.Sprintf("at:%s:stayed:stayed:%s:h_next:host:%d", at, claims.Subject, s.links)}
-		}))
-		s.center.start()
-		ann.pass = earlier
-		if s.want(ann.enter(s.center), entered); ann.join.Role != wire.RoleHost {
-			t.Errorf("she returns as %s", ann.join.Role)
-		}
-		ann.acknowledgeToken()
-		s.wantCopyRefused(earlier)
-	})
 }
 
 func TestDroppedSuccessionAdmitsNoCopy(t *testing.T) {

@@ -7,15 +7,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/tunnel"
 )
 
-// usualAudioTypes apply until an SFU has stated a session's own, which that of 1.2.0 never does. They
-// are RED and Opus in the offers of the SFU and of Chromium, and Opus in those of Firefox.
-var usualAudioTypes = func() (t tunnel.AudioTypes) {
-	for _, payloadType := range []uint8{63, 111, 109} {
-		t.Add(payloadType)
-	}
-	return t
-}()
-
 // isNodeMedia reports whether a is the media port of another node.
 func (t *topology) isNodeMedia(a netip.AddrPort) bool {
 	return slices.ContainsFunc(t.nodes, func(n Node) bool { return slices.Contains(n.Media, a) })
@@ -34,8 +25,6 @@ func (r *relayed) classifyMedia(b []byte) (isVideo bool) {
 	if types, ok := tunnel.ParseAudioTypes(b); ok {
 		r.audioTypes.Store(new(types))
 	}
-	if types := r.audioTypes.Load(); types != nil {
-		return types.IsVideo(b)
-	}
-	return usualAudioTypes.IsVideo(b)
+	types := r.audioTypes.Load()
+	return types != nil && types.IsVideo(b)
 }

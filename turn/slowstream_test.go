@@ -73,7 +73,6 @@ func TestSlowStreamDropsOnlyVideo(t *testing.T) {
 	}{
 		{"this node", 96, 111, false},
 		{"another node", 96, 111, true},
-		{"a node of 1.2.0", 111, 96, false},
 	} {
 		for _, bindsChannel := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, channel %t", c.source, bindsChannel), func(t *testing.T) {

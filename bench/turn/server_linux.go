@@ -87,7 +87,7 @@ func start(ctx context.Context, p *place, a addresses, what subject, number, all
 const savedMetric = "sotto_turn_records_saved_total"
 
 // hasFinished reports whether Sotto has saved that many allocations and given their channels to its engine.
-// Release 1.2.0 saves nothing.
+// The baseline of a comparison may save nothing.
 func (s *server) hasFinished(metrics map[string]float64, channels int) bool {
 	saved, saves := metrics[savedMetric]
 	return (!saves || saved >= float64(channels)) && (s.engine == "none" || metrics["sotto_turn_flows"] >= float64(channels))

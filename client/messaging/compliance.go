@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -108,9 +107,6 @@ func (c Compliance) readRecords(ctx context.Context, service, operation string, 
 	var page wire.Records
 	if err := c.call(ctx, service, operation, request, &page); err != nil {
 		return Records{}, err
-	}
-	if page.Warning != "" {
-		return Records{}, fmt.Errorf("messaging: invalid keywords: %s", page.Warning)
 	}
 	return convertRecords(service, page), nil
 }

@@ -80,7 +80,7 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 	for _, a := range resource.Authorizations {
 		account, moderator := accountOf(a), a.Role == kmswire.Moderator
 		known, ok := unmatched[account]
-		if !ok && !slices.Contains(departed, account) || ok && moderator && known.Role != wire.Moderator {
+		if !ok && !slices.Contains(departed, account) {
 			repair.Add = append(repair.Add, wire.Member{Account: account, Role: string(a.Role)})
 		}
 		rolesDiffer = rolesDiffer || moderator != (known.Role == wire.Moderator)
@@ -102,10 +102,9 @@ func (m Members) List(ctx context.Context) ([]Member, error) {
 		repair.Remove = slices.DeleteFunc(repair.Remove, func(account string) bool { return slices.Contains(added, account) })
 		switch {
 		case isUnconfirmed(resource.Recovery) || len(added)+len(dropped) > 0: // the KMS's roles may be outdated
-			repair.Add = omitMembers(repair.Add, routed.Members)
 			m.repair(ctx, repair)
 		case rolesDiffer:
-			m.repairWithRoles(ctx, repair, routed.Members)
+			m.repairWithRoles(ctx, repair)
 		default:
 			m.repair(ctx, repair)
 		}

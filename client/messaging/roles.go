@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	kmswire "github.com/sotto-edge/sotto/kms/wire"
@@ -61,9 +60,9 @@ func (m Members) copyRoles(ctx context.Context) (before, after int64, _ error) {
 }
 
 // repairWithRoles copies the roles first, because they decide who may repair the rest.
-func (m Members) repairWithRoles(ctx context.Context, change wire.MemberChange, routed []wire.Member) {
+func (m Members) repairWithRoles(ctx context.Context, change wire.MemberChange) {
 	before, after, err := m.copyRoles(ctx)
-	if err != nil { // a server of 1.2.0 has no tickets, but accepts a moderator's promotions
+	if err != nil { // the next List copies the roles
 		m.repair(ctx, change)
 		return
 	}
@@ -71,18 +70,10 @@ func (m Members) repairWithRoles(ctx context.Context, change wire.MemberChange, 
 		return // the members have changed since they were listed
 	}
 	change.Epoch = after
-	change.Add = omitMembers(change.Add, routed)
 	for i := range change.Add {
 		change.Add[i].Role = wire.Participant
 	}
 	if m.repair(ctx, change); len(change.Add) > 0 {
 		_, _, _ = m.copyRoles(ctx) // the next List tries again
 	}
-}
-
-// omitMembers drops the additions of present members, which are promotions.
-func omitMembers(additions, present []wire.Member) []wire.Member {
-	return slices.DeleteFunc(additions, func(added wire.Member) bool {
-		return slices.ContainsFunc(present, func(known wire.Member) bool { return known.Account == added.Account })
-	})
 }

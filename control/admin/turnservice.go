@@ -3,14 +3,12 @@ package admin
 import (
 	"context"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/sotto-edge/sotto/control/adminaccess"
 	"github.com/sotto-edge/sotto/control/problem"
-	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // LocalRelay is the TURN server of the process that receives a request.
@@ -118,22 +116,5 @@ func (o operations) countSecretUses(ctx context.Context) (counts map[SecretID]in
 		counts[SecretID{a.Realm, a.SecretFingerprint}]++
 	}
 	unreachable, err = splitPartial(err)
-	return counts, append(unreachable, o.listNodesWithoutFingerprints(allocations)...), err
-}
-
-// firstWithFingerprints is the first version whose allocations name their shared secret.
-const firstWithFingerprints = "1.3.0"
-
-// listNodesWithoutFingerprints returns the nodes that have allocations, but cannot say which secrets those use.
-func (o operations) listNodesWithoutFingerprints(allocations []Allocation) (names []string) {
-	if o.cfg.Cluster == nil {
-		return nil
-	}
-	for _, n := range o.cfg.Cluster.ClusterStatus().Nodes {
-		isOld := !n.Self && version.Compare(n.Version, firstWithFingerprints) < 0
-		if isOld && slices.ContainsFunc(allocations, func(a Allocation) bool { return a.Node == n.Name }) {
-			names = append(names, n.Name)
-		}
-	}
-	return names
+	return counts, unreachable, err
 }

@@ -1,8 +1,5 @@
 package adminaccess
 
-const (
-	TokenPrefix   = tokenPrefix
-	AuditedHeader = auditedHeader
-)
+const TokenPrefix = tokenPrefix
 
 var NewAdminTokenPrincipal = newAdminTokenPrincipal

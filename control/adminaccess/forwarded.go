@@ -20,13 +20,13 @@ func AttachIssuer(r *http.Request) error {
 }
 
 // AcceptForwarded serves the requests of other nodes, so that a credential ends with the administrator who
-// asked for it there. A node of version 1.2.0 names no issuer.
+// asked for it there.
 func AcceptForwarded(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		state := new(request)
 		text, err := base64.StdEncoding.DecodeString(r.Header.Get(issuerHeader))
-		if err != nil || len(text) > 0 && json.Unmarshal(text, &state.issuer) != nil {
-			problem.New(http.StatusBadRequest, "the header "+issuerHeader+" is malformed", "leave it out").Write(w)
+		if err != nil || json.Unmarshal(text, &state.issuer) != nil {
+			problem.New(http.StatusBadRequest, "the header "+issuerHeader+" is missing or malformed", "upgrade the node that forwarded the request").Write(w)
 			return
 		}
 		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), requestKey{}, state)))

@@ -16,10 +16,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/budget"
 )
 
-// auditedHeader marks a request that a Gate has authorized and will audit. A node of version 1.2.0
-// audits a forwarded request again unless it has this header.
-const auditedHeader = "Sotto-Audited"
-
 // Record describes a request for the audit log.
 type Record struct {
 	Operation string // empty if the caller was not authenticated
@@ -131,7 +127,6 @@ func (g *Gate) serveRoute(w http.ResponseWriter, r *http.Request, route Route, n
 	r = r.WithContext(ctx)
 	r.Header = r.Header.Clone()
 	r.Header.Set("Authorization", "Bearer "+g.AdminToken)
-	r.Header.Set(auditedHeader, "1")
 	r.Header.Del("DPoP")
 	next.ServeHTTP(response, r)
 	if response.interrupted.Load() {

@@ -78,13 +78,25 @@ func (f *fixture) expect(t *testing.T, want int, method, path, bearer string) {
 	t.Helper()
 	w, r := httptest.NewRecorder(), httptest.NewRequest(method, path, nil)
 	r.Header.Set("Authorization", "Bearer "+bearer)
-	r.Header.Set(adminaccess.AuditedHeader, "1") // it must mean nothing from a client
 	f.Wrap(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), listTestRoutes()).ServeHTTP(w, r)
 	if w.Code != want {
 		t.Errorf("%s %s: %d %s, want %d", method, path, w.Code, w.Body, want)
 	}
 	if got := w.Header().Get("Cache-Control"); want == http.StatusOK && got != "no-store, no-transform" {
 		t.Errorf("%s %s: a proxy may store the response or change its ETag: %q", method, path, got)
+	}
+}
+
+func TestForwardedRequestMustNameItsIssuer(t *testing.T) {
+	handler := adminaccess.AcceptForwarded(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	for isNamed, want := range map[bool]int{true: http.StatusOK, false: http.StatusBadRequest} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/admin/v1/conferences/room/end", nil)
+		if isNamed && adminaccess.AttachIssuer(r) != nil {
+			t.Fatal("the issuer cannot be attached")
+		}
+		if handler.ServeHTTP(w, r); w.Code != want {
+			t.Errorf("issuer named %t: %d %s", isNamed, w.Code, w.Body)
+		}
 	}
 }
 

@@ -34,16 +34,6 @@ func MatchRunningProcess(lines []doctor.Line, dir string) []doctor.Line {
 	return matchMetrics(lines, metrics)
 }
 
-// ReadRunningVersion returns the version of the process that runs on a data directory, or "" if it does not answer.
-func ReadRunningVersion(dir string) string {
-	running, ok := dirlock.ReadInstance(dir)
-	if !ok {
-		return ""
-	}
-	metrics, _ := fetchAdminPage(running, dir, "/metrics")
-	return readLabel(metrics, "sotto_build_info{version")
-}
-
 // readLabel returns the value of a metric's first label. series is the text before its equals sign.
 func readLabel(metrics, series string) string {
 	_, rest, _ := strings.Cut(metrics, "\n"+series+`="`)

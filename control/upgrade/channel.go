@@ -38,9 +38,6 @@ type message struct {
 	State    map[string]string `json:"state,omitempty"` // of a step
 	Warnings []string          `json:"warnings,omitempty"`
 
-	// ReadsTrailer, in a successor's first message, makes release 1.2.0 write the trailer of an sfu.Handover.
-	ReadsTrailer bool `json:"reads_trailer,omitempty"`
-
 	payload []byte
 }
 

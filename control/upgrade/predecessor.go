@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-
-	"github.com/sotto-edge/sotto/internal/net/unixsock"
 )
 
 // Concurrency is how many meetings are exported, imported or activated at a time. Each mostly waits
@@ -25,9 +23,6 @@ type Predecessor struct {
 	channel *channel
 }
 
-// FindPID returns the predecessor's process ID, or 0. The parent would be another process after its death.
-func (p *Predecessor) FindPID() int { return unixsock.FindPeerPID(p.channel.conn) }
-
 // Handler performs the successor's part of a hand-over. An error ends the hand-over.
 type Handler interface {
 	// Load reads one checkpoint of a step. Calls are concurrent, and precede that step's Perform.
@@ -42,7 +37,7 @@ type Handler interface {
 func (p *Predecessor) Follow(ctx context.Context, version string, h Handler) error {
 	defer context.AfterFunc(ctx, func() { _ = p.channel.conn.SetReadDeadline(time.Unix(1, 0)) })()
 	var step Step
-	for done := (message{Kind: kindDone, Text: version, ReadsTrailer: true}); ; {
+	for done := (message{Kind: kindDone, Text: version}); ; {
 		_ = p.channel.send(done, nil) // the next read fails too
 		next, err := p.loadCheckpoints(ctx, h)
 		if alone, ok := stepsWithoutPredecessor[step]; err != nil && ok && ctx.Err() == nil {

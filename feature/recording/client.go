@@ -14,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/format/transcript"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/signaling/wire"
@@ -219,7 +218,7 @@ func (s *session) SetFileKey(ctx context.Context, recording, account string, sea
 	} else if err != nil {
 		return err
 	} else if r.FileKeyEscrow == nil {
-		return &wire.Error{Code: wire.Forbidden, Message: version.RefusePeer("the recording connector").Error()}
+		return errors.New("recorder: the connector returned no escrow for the file key")
 	}
 	s.mediaKeys = append(s.mediaKeys, r.MediaKeys...)
 	if err := s.flushRecords(); err != nil {

@@ -47,7 +47,7 @@ type request struct {
 	Render *sealedFileKey `json:"render,omitempty"` // sealed by the connector
 	File   *spooledFile   `json:"file,omitempty"`   // after Render; a request without it ends the files
 
-	// Relays says that the node answers response.DialKMS. Every supported node sets it.
+	// Relays says that the node answers response.DialKMS. A connector of release 1.3.0 requires it.
 	Relays bool `json:"relays,omitempty"`
 	// KMSError answers response.DialKMS, and is empty if the connection is open.
 	KMSError string `json:"kmsError,omitempty"`

@@ -24,7 +24,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
 	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
-	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -97,15 +96,12 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the token does not match recording.connector_token_file", http.StatusUnauthorized)
 		return
 	}
-	link, err := reversehttp.Accept(w, r)
+	link, err := h.refusals.Accept(w, r, h.cfg.Log)
 	if err != nil {
 		return // Accept has answered
 	}
 	defer link.Close()
 	e, err := openDialedIn(h.lifetime, link)
-	if errors.Is(err, version.ErrOutdated) {
-		h.refusals.Record(r.RemoteAddr, err, h.cfg.Log)
-	}
 	if err != nil {
 		return // the connector reconnects
 	}
@@ -156,7 +152,7 @@ func lookUp(ctx context.Context, transport http.RoundTripper, path string, out a
 
 func identifyConnector(ctx context.Context, transport http.RoundTripper) (*endpoint, error) {
 	var key ed25519.PublicKey
-	err := rpc.RequireRoute("the recording connector", lookUp(ctx, transport, keyPath, &key))
+	err := lookUp(ctx, transport, keyPath, &key)
 	if err == nil && len(key) != ed25519.PublicKeySize {
 		err = errors.New("the connector has a malformed key")
 	}

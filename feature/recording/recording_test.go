@@ -20,7 +20,6 @@ import (
 
 	"github.com/sotto-edge/sotto/feature/recording/library"
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/signaling"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/suite"
@@ -165,19 +164,7 @@ func TestParticipantIDsFollowKeys(t *testing.T) {
 	}
 }
 
-func TestOutdatedPeersAreRefused(t *testing.T) {
-	connector := httptest.NewServer(http.NotFoundHandler())
-	defer connector.Close()
-	if _, err := identifyConnector(t.Context(), redirect{must.Get(url.Parse(connector.URL))(t)}); !errors.Is(err, version.ErrOutdated) {
-		t.Errorf("a connector without a key: %v", err)
-	}
-	if _, err := newKMSDialer(nil, request{})(t.Context()); !errors.Is(err, version.ErrOutdated) {
-		t.Errorf("a node that does not relay: %v", err)
-	}
-}
-
-// A connector of version 1.1.0 accepts a file key, but does not put it in the escrow.
-func TestFileKeyOfAnOutdatedConnectorIsRefused(t *testing.T) {
+func TestFileKeyWithoutEscrowIsRefused(t *testing.T) {
 	connector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		socket, err := websocket.Accept(w, r, nil)
 		if err != nil {
@@ -192,7 +179,7 @@ func TestFileKeyOfAnOutdatedConnectorIsRefused(t *testing.T) {
 	e := &endpoint{transport: redirect{must.Get(url.Parse(connector.URL))(t)}, path: sessionPath}
 	s := &session{client: Client{Hub: NewHub(HubConfig{})}, caller: caller{endpoint: e, conn: must.Get(e.dial(t.Context()))(t)}}
 	defer s.conn.close()
-	if err := s.SetFileKey(t.Context(), "id", "account", nil); err == nil || !strings.Contains(err.Error(), version.ErrOutdated.Error()) {
+	if err := s.SetFileKey(t.Context(), "id", "account", nil); err == nil || !strings.Contains(err.Error(), "no escrow") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/connectorcert"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/link"
 )
 
@@ -110,7 +109,7 @@ func (s *Server) serveConnection(ctx context.Context, c *conn) {
 	case q.Open != nil:
 		err = s.serveRecording(ctx, c, q)
 	case q.Offer != nil:
-		r.Proof, err = s.offers.create(ctx, s.accounts, newKMSDialer(c, q), *q.Offer)
+		r.Proof, err = s.offers.create(ctx, s.accounts, newKMSDialer(c), *q.Offer)
 	case q.Accept != nil:
 		r.FileKey, err = s.offers.accept(s.vault, *q.Accept)
 	case q.Render != nil:
@@ -143,7 +142,7 @@ func (s *Server) serveRecording(ctx context.Context, c *conn, open request) (err
 	if m.inbox, err = connectorcert.NewInbox(a.Room, a.Participant, a.Sponsor); err != nil {
 		return err
 	}
-	if m.account, m.key, err = s.accounts.createEscrowKey(ctx, newKMSDialer(c, open)); err != nil {
+	if m.account, m.key, err = s.accounts.createEscrowKey(ctx, newKMSDialer(c)); err != nil {
 		return err
 	}
 	for r := (response{}); ; {
@@ -169,7 +168,7 @@ func (s *Server) serveRecording(ctx context.Context, c *conn, open request) (err
 				r = describeFailure(refusal) // any participant can send a malformed one
 			}
 		case q.Message == "":
-			r, err = m.createKeyPackage(ctx, newKMSDialer(c, q), q.Proof)
+			r, err = m.createKeyPackage(ctx, newKMSDialer(c), q.Proof)
 		default:
 			r, err = m.enterEpoch(q.Epoch, q.Message)
 		}
@@ -180,14 +179,11 @@ func (s *Server) serveRecording(ctx context.Context, c *conn, open request) (err
 }
 
 // newKMSDialer returns the way to the KMS during a call.
-func newKMSDialer(c *conn, q request) connectorauth.Dialer {
+func newKMSDialer(c *conn) connectorauth.Dialer {
 	var mu sync.Mutex
 	return func(ctx context.Context) (link.Conn, error) {
 		mu.Lock()
 		defer mu.Unlock()
-		if !q.Relays {
-			return nil, version.RefusePeer("the appliance")
-		}
 		// An answer that came after a timeout would be taken for the next call.
 		ctx = context.WithoutCancel(ctx)
 		_ = c.openTunnel().Close() // discards the rest of the previous connection

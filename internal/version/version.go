@@ -85,7 +85,7 @@ func IsValid(text string) bool {
 
 // OldestSupported is the oldest version that may work with this one as a node, a service or a federated
 // installation, or hand over to it in an upgrade in place.
-const OldestSupported = "1.2.0"
+const OldestSupported = "1.3.0"
 
 // IsSupported reports whether a version is OldestSupported or later.
 func IsSupported(text string) bool { return Compare(text, OldestSupported) >= 0 }

@@ -66,7 +66,7 @@ func TestFilesRepeatTheNumber(t *testing.T) {
 
 func TestCheckPeer(t *testing.T) {
 	for reported, isRefused := range map[string]bool{
-		"": true, "0.1.0-dev": true, "1.1.0+20990102030405.0123456": true, "1.2.0": false, "1.2.0+20260102030405.0123456": false, "1.10.0": false,
+		"": true, "0.1.0-dev": true, "1.2.0+20990102030405.0123456": true, "1.3.0": false, "1.3.0+20260102030405.0123456": false, "1.10.0": false,
 	} {
 		if err := CheckPeer("the peer", reported); errors.Is(err, ErrOutdated) != isRefused {
 			t.Errorf("%q: %v", reported, err)

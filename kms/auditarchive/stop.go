@@ -7,16 +7,15 @@ type Cause string
 
 // The causes. The appliance receives these values from the KMS.
 const (
-	EarlierRelease Cause = "earlier_release" // only a KMS of version 1.2.0 reports it
-	NotForwarded   Cause = "not_forwarded"
-	NotIntact      Cause = "not_intact"
-	Failed         Cause = "failed"
+	NotForwarded Cause = "not_forwarded"
+	NotIntact    Cause = "not_intact"
+	Failed       Cause = "failed"
 )
 
 // Stop describes why archiving has stopped. The zero value means that it has not.
 type Stop struct {
 	Cause  Cause  `json:"cause"`
-	Detail string `json:"detail"` // the database client, the first unsent row, the chain's problem, or the error
+	Detail string `json:"detail"` // the first unsent row, the chain's problem, or the error
 }
 
 // stopError is an error of ArchiveDue with a known cause.

@@ -21,6 +21,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/internal/keepalive"
 	"github.com/sotto-edge/sotto/kms/link"
 	"github.com/sotto-edge/sotto/kms/relay"
@@ -96,11 +97,15 @@ func (r Relay) Dialling(serve Serve) func(context.Context) error {
 // line is one connection to the relay.
 func (r Relay) line(ctx context.Context, serve Serve) error {
 	dialling, cancel := context.WithTimeout(ctx, 10*time.Second)
-	conn, _, err := websocket.Dial(dialling, r.URL, &websocket.DialOptions{
-		HTTPClient: r.Client, HTTPHeader: http.Header{"Authorization": {"Bearer " + r.Bearer}}, Subprotocols: []string{relay.Subprotocol(cmp.Or(r.Service, "kms"))},
+	conn, response, err := websocket.Dial(dialling, r.URL, &websocket.DialOptions{
+		HTTPClient: r.Client, HTTPHeader: version.Report(http.Header{"Authorization": {"Bearer " + r.Bearer}}),
+		Subprotocols: []string{relay.Subprotocol(cmp.Or(r.Service, "kms"))},
 	})
 	cancel()
-	if err != nil {
+	if err = version.CheckHandshake(response, err); err != nil {
+		if conn != nil {
+			_ = conn.CloseNow()
+		}
 		return fmt.Errorf("listener: relay: %w", err)
 	}
 	m := link.NewMux(link.Socket(conn), true)

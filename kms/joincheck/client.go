@@ -113,5 +113,5 @@ func (c *Client) ListRefused(ctx context.Context, in Request) ([]string, error) 
 			return out.Refused, nil
 		}
 	}
-	return nil, fmt.Errorf("joincheck: ask the appliance: %w", rpc.RequireRoute("the appliance", err))
+	return nil, fmt.Errorf("joincheck: ask the appliance: %w", err)
 }

@@ -2,14 +2,12 @@ package joincheck
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/relay"
 )
@@ -22,7 +20,7 @@ func TestRemoteKMSAsksAnyAppliance(t *testing.T) {
 	}
 	refuseFirst, mux := Responder(func(_ context.Context, in Request) ([]string, error) { return in.Joiners[:1], nil }), http.NewServeMux()
 	mux.Handle(Pattern, refuseFirst.ServeRemote(func(domain, token string) bool { return domain == "example.org" && token == "valid" }))
-	current, refusing, outdated := start(mux, "valid"), start(mux, "other"), start(relay.New(relay.Config{}), "valid")
+	current, refusing, routeless := start(mux, "valid"), start(mux, "other"), start(relay.New(relay.Config{}), "valid")
 	for name, test := range map[string]struct {
 		relays []door.Relay
 		want   []string
@@ -30,8 +28,8 @@ func TestRemoteKMSAsksAnyAppliance(t *testing.T) {
 	}{
 		"no appliance":  {fails: true},
 		"invalid token": {relays: []door.Relay{refusing}, fails: true},
-		"outdated":      {relays: []door.Relay{outdated}, fails: true},
-		"one of three":  {relays: []door.Relay{outdated, refusing, current}, want: []string{"a"}},
+		"no route":      {relays: []door.Relay{routeless}, fails: true},
+		"one of three":  {relays: []door.Relay{routeless, refusing, current}, want: []string{"a"}},
 	} {
 		var client Client
 		for _, r := range test.relays {
@@ -39,8 +37,6 @@ func TestRemoteKMSAsksAnyAppliance(t *testing.T) {
 		}
 		if got, err := client.ListRefused(t.Context(), Request{Joiners: []string{"a", "b"}}); !slices.Equal(got, test.want) || (err != nil) != test.fails {
 			t.Errorf("%s: got %v, %v", name, got, err)
-		} else if errors.Is(err, version.ErrOutdated) != (name == "outdated") {
-			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -23,6 +23,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/net/ratelimit"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/internal/keepalive"
 	"github.com/sotto-edge/sotto/kms/link"
 )
@@ -208,6 +209,10 @@ func (r *Relay) serve(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	budget.Release(req.Context())
+	if err := version.CheckRequest(w, req); err != nil {
+		r.cfg.Log.Error("connection refused", slog.String("service", r.cfg.Service), slog.String("remote", req.RemoteAddr), slog.Any("err", err))
+		return
+	}
 	if !r.enter() {
 		http.Error(w, "closing", http.StatusServiceUnavailable)
 		return

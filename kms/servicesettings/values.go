@@ -14,7 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/certfile"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
 	"github.com/sotto-edge/sotto/internal/format/textfile"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/wire"
 )
 
@@ -57,8 +56,6 @@ type Client interface {
 func Fetch(ctx context.Context, client Client) (values Values, err error) {
 	output, err := client.RunCommand(ctx, wire.Command{Name: FetchCommand, Token: wire.NewBearer(confirmation.NoBearer)})
 	switch {
-	case errors.Is(err, wire.Refuse(wire.StatusForbidden, "")):
-		return nil, version.RefusePeer("the KMS") // a supported one lets every service run the command
 	case errors.Is(err, wire.Refuse(wire.StatusConflict, "")):
 		return nil, ErrNoConsent
 	case err == nil:

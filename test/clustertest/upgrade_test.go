@@ -411,5 +411,5 @@ func TestOutdatedVersionIsRefusedInPlace(t *testing.T) {
 	in.Binary = in.path
 	must.Succeed(t, in.Stop(), in.Start(must.Context(t)))
 	in.install(must.Get(os.ReadFile(in.binary))(t))
-	in.failUpgrade("version "+number+" is too old for an upgrade in place", "upgrade it to 1.2.0 first")
+	in.failUpgrade("version "+number+" is too old for an upgrade in place", "upgrade it to 1.3.0 first")
 }

@@ -190,8 +190,7 @@ type Candidate struct {
 	Fingerprint Fingerprint
 	// MediaOnly reports whether the credential is a meeting's, which reaches only media ports.
 	MediaOnly bool
-	// Meeting is the same for all such credentials of one room. Those of version 1.2.0 name no room,
-	// so each of their users counts as a meeting.
+	// Meeting is the same for all such credentials of one room.
 	Meeting string
 }
 

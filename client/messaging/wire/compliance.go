@@ -120,7 +120,6 @@ type Records struct {
 	Records []Record      `json:"records"`
 	Spaces  []SpaceRecord `json:"spaces"` // those of the records
 	Cursor  string        `json:"cursor,omitempty"`
-	Warning string        `json:"warning,omitempty"` // from a service of 1.2.0 that has misread the keywords
 }
 
 // Alert reports a DLP verdict other than ActionAllow.

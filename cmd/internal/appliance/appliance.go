@@ -12,7 +12,6 @@ import (
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
 	"github.com/sotto-edge/sotto/control/activity"
-	"github.com/sotto-edge/sotto/control/checkup"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/dirlock"
 	"github.com/sotto-edge/sotto/control/health"
@@ -92,7 +91,7 @@ func runOnce(ctx context.Context, opts Options) (err error) {
 	if err := opts.Edition.CheckDirectory(opts.DataDir); err != nil {
 		return err
 	}
-	if err := inplace.CheckPredecessor(ctx, opts.Process, func() string { return checkup.ReadRunningVersion(opts.DataDir) }); err != nil {
+	if err := inplace.CheckPredecessor(opts.Process); err != nil {
 		return err
 	}
 	deferral := deferDatabase(ctx, opts, log)

@@ -36,7 +36,6 @@ func (c serviceChecks) watchRemoteServices(kms *relay.Relay, identity *identityl
 	if identity != nil && c.settings.Identity.RelayTokenFile != "" {
 		fault.Subject = "identity"
 		c.monitor.AddCheck(health.Interval, newRelayCheck(identity.Relay, identity.Domain, fault))
-		c.monitor.AddCheck(health.Interval, identity.CheckVersion)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/system/capability"
 	"github.com/sotto-edge/sotto/internal/system/run"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
+	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/seal"
 )
@@ -104,7 +105,7 @@ func (p *Process) ServeSocket(path string, handler http.Handler) error {
 	if err != nil {
 		return err
 	}
-	p.Group.Go(filepath.Base(path), httpserver.Service(l, handler, p.Log))
+	p.Group.Go(filepath.Base(path), httpserver.Service(l, version.Wrap(handler), p.Log))
 	return nil
 }
 

@@ -36,7 +36,6 @@ type meta struct {
 	Region      string           `json:"r,omitempty"`
 	Zone        string           `json:"z,omitempty"`
 	WitnessOnly bool             `json:"w,omitempty"`
-	Trailer     bool             `json:"f,omitempty"` // makes release 1.2.0 write the trailer of an sfu.Handover
 	Link        netip.AddrPort   `json:"a"`
 	Media       []netip.AddrPort `json:"m,omitempty"`
 	Load        [5]uint32        `json:"l"` // meetings, sessions, standby sessions, capacity, CPU in thousandths
@@ -58,7 +57,7 @@ func encodeMeta(p process) []byte {
 	label := func(s string) string { return s[:min(len(s), maxLabel)] }
 	m := meta{
 		ID: p.ID, Incarnation: p.Incarnation, State: p.State, Version: label(p.Version), Region: label(p.Region), Zone: label(p.Zone),
-		WitnessOnly: p.WitnessOnly, Trailer: true, Link: p.Link, Media: p.Media, Key: p.key, Started: p.started, Digest: p.digest,
+		WitnessOnly: p.WitnessOnly, Link: p.Link, Media: p.Media, Key: p.key, Started: p.started, Digest: p.digest,
 		Stranded: count(p.Load.StrandedClients), Overload: p.Load.Overload, Uplink: count(p.Load.UplinkMbps),
 		Resource: p.Load.Resource, Used: uint8(math.Round(100 * min(max(p.Load.Used, 0), 1))),
 		Load: [5]uint32{

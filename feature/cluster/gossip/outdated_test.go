@@ -10,11 +10,11 @@ import (
 )
 
 func TestOutdatedNodeIsRefusedUntilItIsUpgraded(t *testing.T) {
-	const remedy = "node c runs version 1.1.0, which is too old for this cluster: upgrade it to 1.2.0 first"
+	const remedy = "node c runs version 1.2.0, which is too old for this cluster: upgrade it to 1.3.0 first"
 	a, b, c := startCluster(t)
 	c.kill()
 	waitForView(t, "a=alive b=alive c=failed", a, b)
-	old := openNode(t, c.dir, func(cfg *Config) { cfg.Self.Version = "1.1.0" }).start(t)
+	old := openNode(t, c.dir, func(cfg *Config) { cfg.Self.Version = "1.2.0" }).start(t)
 	must.WaitFor(t, "the refusal of a link", func() bool {
 		_, err := old.cfg.Links.Dial(t.Context(), "a", "unknown")
 		refusal, ok := errors.AsType[*link.Refusal](err)
@@ -42,7 +42,7 @@ func TestOutdatedWitnessKeepsNoNodeFromStarting(t *testing.T) {
 	a, b, c := startCluster(t)
 	c.kill()
 	waitForView(t, "a=alive b=alive c=failed", a, b)
-	old := openNode(t, c.dir, func(cfg *Config) { cfg.Self.Version, cfg.Self.WitnessOnly = "1.1.0", true }).start(t)
+	old := openNode(t, c.dir, func(cfg *Config) { cfg.Self.Version, cfg.Self.WitnessOnly = "1.2.0", true }).start(t)
 	must.WaitFor(t, "the witness's address", func() bool {
 		addr, _ := b.Resolve("c")
 		return addr == old.Self().Link

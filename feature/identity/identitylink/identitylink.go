@@ -15,7 +15,6 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	client "github.com/sotto-edge/sotto/client/identity"
@@ -34,7 +33,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/net/unixsock"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/system/run"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/door"
 	"github.com/sotto-edge/sotto/kms/known"
 	"github.com/sotto-edge/sotto/kms/link"
@@ -65,7 +63,6 @@ type Link struct {
 	sealed       *client.Sealed           // nil: the service is local
 	own          *member.LocalService     // nil outside a cluster
 	hasRegion    bool
-	isOutdated   atomic.Bool // see CheckVersion
 	signOutHooks []func(device string)
 	accountHooks []func(user string)
 }
@@ -185,10 +182,6 @@ func (l *Link) awaitRoots(ctx context.Context) ([][]byte, error) {
 // serveTrustRoots answers a client's first request: the service's domain and trust roots.
 func (l *Link) serveTrustRoots(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Access-Control-Allow-Origin", "*") // public data, which the SDK reads from other origins
-	if l.isOutdated.Load() {
-		problem.New(http.StatusServiceUnavailable, version.RefusePeer(peerName).Error(), "tell the operator").Write(w)
-		return
-	}
 	roots, err := l.awaitRoots(r.Context())
 	if err != nil && l.Peers != nil {
 		if peerRoots, peerErr := l.fetchPeerRoots(r.Context()); peerErr == nil {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
-	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -62,6 +61,5 @@ func (f *feedReader) renewLease(ctx context.Context, claim contentlink.Claim) {
 func (f *feedReader) claimLease(ctx context.Context, claim contentlink.Claim) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
 	defer cancel()
-	granted, err := contentlink.ClaimFeed.Call(ctx, f.env.Core, claim)
-	return granted, rpc.RequireRoute("the appliance", err)
+	return contentlink.ClaimFeed.Call(ctx, f.env.Core, claim)
 }

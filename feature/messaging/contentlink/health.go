@@ -45,7 +45,7 @@ func (h *Hub) FetchDependencies(ctx context.Context) (statuses []dependency.Stat
 		return nil, nil, errors.New("the content process is not connected")
 	}
 	for _, p := range r.processes {
-		own, _ := ListDependencies.Call(ctx, p, struct{}{}) // version 1.2.0 lacks the procedure
+		own, _ := ListDependencies.Call(ctx, p, struct{}{}) // another check reports a process that does not respond
 		statuses = append(statuses, own...)
 	}
 	limited, cancel := context.WithTimeout(ctx, listTimeout)

@@ -2,7 +2,6 @@ package contentlink
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -13,9 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/api"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
-	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
-	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // Paths of the two WebSockets of a process that dials in.
@@ -123,7 +120,7 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	if conn, err := reversehttp.Accept(w, r); err == nil { // otherwise Accept has answered
+	if conn, err := h.refusals.Accept(w, r, h.cfg.Log); err == nil { // otherwise Accept has answered
 		h.Attach(h.lifetime, r.URL.Path, r.RemoteAddr, conn)
 	}
 }
@@ -147,11 +144,6 @@ func (h *Hub) Attach(ctx context.Context, path, remote string, conn *reversehttp
 	client, err := reversehttp.Open(ctx, conn)
 	if err != nil {
 		return // the process reconnects
-	}
-	_, err = ListFailures.Call(ctx, client, struct{}{}) // a process reports no version
-	if err = rpc.RequireRoute("the content process", err); errors.Is(err, version.ErrOutdated) {
-		h.refusals.Record(remote, err, h.cfg.Log)
-		return
 	}
 	h.mu.Lock()
 	h.processes = append(h.processes, process{client, remote})

@@ -14,6 +14,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/format/lazyregexp"
 	"github.com/sotto-edge/sotto/internal/net/budget"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // spacePath matches the operations on a space that are open to guests. Its groups are the ID and
@@ -56,16 +57,14 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request) error {
 	case !p.limiter.Allow():
 		return wire.Errorf(wire.CodeRateLimited, "too many requests; the limit for an installation is %d per second", requestsPerSecond)
 	}
-	if err := p.recheckVersion(r.Context()); err != nil {
+	version.Report(w.Header())
+	if err := p.checkVersion(r.Header); err != nil {
 		return err
 	}
 	if p.down.Swap(false) {
 		signal(p.heard)
 	}
 	switch {
-	case route == "POST /events" && p.failNextBatch.Swap(false), route == "POST /accounts" && p.failNextQuery.Swap(false):
-		w.WriteHeader(http.StatusServiceUnavailable) // without a problem, so that it counts as a failure of the link
-		return nil
 	case route == "POST /memberships":
 		return h.serveMemberships(w, r, p)
 	case route == "POST /events":

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/internal/telemetry/dependency"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -36,9 +37,7 @@ type peer struct {
 	pageLimiter *rate.Limiter // of POST /memberships
 	health      *dependency.Tracker
 	// down is set while batches fail. Requests of clients then fail at once.
-	down atomic.Bool
-	// version is the result of probeVersion. An outdated peer stays down.
-	version          atomic.Int32
+	down             atomic.Bool
 	outdatedRefusals atomic.Int64
 	// heard is signaled by an authenticated request from a peer that is down.
 	heard chan struct{}
@@ -50,8 +49,6 @@ type peer struct {
 	routesStale chan struct{}
 	// departed is signaled when a departure has been stored for the peer.
 	departed chan struct{}
-	// failNextQuery and failNextBatch are set by provokeResync.
-	failNextQuery, failNextBatch atomic.Bool
 }
 
 func newPeer(cfg *Config, domain, url string) *peer {
@@ -87,9 +84,6 @@ func (p *peer) reportFailure(cause error) error {
 		p.cfg.Log.Debug("federation request failed", "peer", p.domain, "err", cause)
 		signal(p.backlog.ready)
 	}
-	if err := p.refuseOutdated(); err != nil {
-		return err
-	}
 	return wire.Errorf(wire.CodeUnavailable, "the installation of %s is unreachable; repeat the request", p.domain)
 }
 
@@ -100,6 +94,7 @@ func (p *peer) newRequest(ctx context.Context, method, path, account string, bod
 		return nil, err
 	}
 	request.Header.Set("Authorization", formatCredentials(p.cfg.Key, p.cfg.Domain, p.domain, time.Now()))
+	version.Report(request.Header)
 	request.Header.Set("Content-Type", "application/json")
 	if account != "" {
 		request.Header.Set(accountHeader, account)
@@ -111,10 +106,16 @@ func (p *peer) newRequest(ctx context.Context, method, path, account string, bod
 // other error is a failure of the link.
 func (p *peer) send(request *http.Request) (*http.Response, error) {
 	response, err := p.cfg.Transport.RoundTrip(request)
-	if err != nil || response.StatusCode >= http.StatusOK && response.StatusCode < http.StatusMultipleChoices {
-		return response, err
+	if err != nil {
+		return nil, err
+	}
+	if err = p.checkVersion(response.Header); err == nil && response.StatusCode >= http.StatusOK && response.StatusCode < http.StatusMultipleChoices {
+		return response, nil
 	}
 	defer response.Body.Close()
+	if err != nil {
+		return nil, err
+	}
 	var problem wire.Problem
 	_ = json.NewDecoder(io.LimitReader(response.Body, 8<<10)).Decode(&problem) // a proxy's error page has no code
 	// A client would take these codes for the end of its own session.

@@ -90,10 +90,7 @@ func (s *Service) fetchRoutes(ctx context.Context, p *peer) error {
 	var query membershipsQuery
 	for range maxRoutesPerPeer / membershipsPage {
 		var page membershipList
-		if err := p.exchange(ctx, http.MethodPost, "/memberships", "", query, &page); hasCode(err, wire.CodeNotFound) {
-			p.provokeResync()
-			return nil
-		} else if err != nil || len(page.Memberships) == 0 {
+		if err := p.exchange(ctx, http.MethodPost, "/memberships", "", query, &page); err != nil || len(page.Memberships) == 0 {
 			return err
 		}
 		memberships := page.Memberships[:min(len(page.Memberships), membershipsPage)]
@@ -103,15 +100,6 @@ func (s *Service) fetchRoutes(ctx context.Context, p *peer) error {
 		}
 	}
 	return nil
-}
-
-// provokeResync gets the memberships from a peer of version 1.2, which sends them only after one of
-// its batches has failed. AccountsChanged makes it ask for the state of its guests, the failure of
-// that request makes it send a probe, and the probe fails too.
-func (p *peer) provokeResync() {
-	p.failNextQuery.Store(true)
-	p.failNextBatch.Store(true)
-	p.backlog.add(0, func(b *batch) { b.AccountsChanged = true })
 }
 
 // resyncGuests sends a resync event to the local accounts that have a space at a peer.

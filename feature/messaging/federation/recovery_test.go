@@ -116,26 +116,6 @@ func TestPeerGetsOnlyItsOwnMemberships(t *testing.T) {
 	})
 }
 
-func TestEarlierVersionIsMadeToResync(t *testing.T) {
-	each(t, func(f *fixture) {
-		f.answer = func(w http.ResponseWriter, _ *http.Request) {
-			f.server.WriteError(w, wire.Errorf(wire.CodeNotFound, "no such federation operation"))
-		}
-		p := f.service.peers[partner]
-		must.Succeed(f.T, f.service.fetchRoutes(f.Context(), p))
-		if pending, _ := p.backlog.take(); !pending.AccountsChanged {
-			f.Error("the peer is not asked to check its guests")
-		}
-		var got []int
-		for _, path := range []string{"/accounts", "/events", "/events"} {
-			got = append(got, f.callAsPeer(signAs(partner), "", http.MethodPost, path, struct{}{}))
-		}
-		if !slices.Equal(got, []int{503, 503, 204}) {
-			f.Errorf("statuses %v", got)
-		}
-	})
-}
-
 func TestLiftedBlockResyncsBothSides(t *testing.T) {
 	each(t, func(f *fixture) {
 		f.create(1, bob)

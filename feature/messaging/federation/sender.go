@@ -1,7 +1,6 @@
 package federation
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"sync"
@@ -157,12 +156,6 @@ func (p *peer) postBatch(ctx context.Context, b batch) error {
 }
 
 func (s *Service) sendBatch(ctx context.Context, p *peer, b batch, lost bool) error {
-	if lost || p.version.Load() != versionSupported {
-		if err := cmp.Or(p.probeVersion(ctx), p.refuseOutdated()); err != nil {
-			p.health.Record(err)
-			return err
-		}
-	}
 	b.AccountsChanged = b.AccountsChanged || lost
 	if !b.isEmpty() { // a probe must not fail because the local database does
 		if err := s.checkPolicy(ctx, p); hasCode(err, wire.CodeForbidden) {

@@ -55,6 +55,7 @@ type Hub struct {
 	cfg           Config
 	child, remote contentlink.Router
 	auth          reversehttp.Authenticator
+	refusals      reversehttp.Refusals
 	accepted      chan link
 	stopped       chan struct{}
 	links         atomic.Int64
@@ -114,7 +115,7 @@ func (h *Hub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the token does not match messaging.inbound_token_file", http.StatusUnauthorized)
 		return
 	}
-	conn, err := reversehttp.Accept(w, r)
+	conn, err := h.refusals.Accept(w, r, h.cfg.Log)
 	if err != nil {
 		return // Accept has answered
 	}

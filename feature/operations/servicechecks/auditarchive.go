@@ -23,9 +23,6 @@ func describeArchiving(subject string, stop auditarchive.Stop) []health.Fault {
 	switch stop.Cause {
 	case "":
 		return nil
-	case auditarchive.EarlierRelease:
-		found = "audit records are not archived, because the database client %q may be a KMS of an earlier release"
-		remedy = "upgrade all nodes, and remove application_name from their kms.database; the KMS tries again every hour"
 	case auditarchive.NotForwarded:
 		found = "audit records are not archived, because the syslog server has not been sent those from row %s on"
 		remedy = "check the server of kms.syslog and its certificates; the KMS tries again every hour"

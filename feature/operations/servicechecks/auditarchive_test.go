@@ -9,7 +9,7 @@ import (
 
 func TestAdviceSaysWhyArchivingHasStopped(t *testing.T) {
 	for cause, remedy := range map[auditarchive.Cause]string{
-		auditarchive.EarlierRelease: "upgrade", auditarchive.NotForwarded: "kms.syslog", auditarchive.NotIntact: "audit verify", "of a later release": "correct",
+		auditarchive.NotForwarded: "kms.syslog", auditarchive.NotIntact: "audit verify", "of a later release": "correct",
 	} {
 		advice := describeArchiving("kms", auditarchive.Stop{Cause: cause, Detail: "42"})
 		if len(advice) != 1 || !advice[0].Kind.IsAdvice() || !strings.Contains(advice[0].Found, "42") || !strings.Contains(advice[0].Remedy, remedy) {

@@ -3,7 +3,6 @@ package streamlink
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -15,8 +14,6 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/internal/net/reversehttp"
-	"github.com/sotto-edge/sotto/internal/net/rpc"
-	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -200,7 +197,7 @@ func (h *Hub) listLinks() []*hubLink {
 }
 
 func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
-	conn, err := reversehttp.Accept(w, r)
+	conn, err := h.refusals.Accept(w, r, h.log)
 	if err != nil {
 		return // Accept has answered
 	}
@@ -208,12 +205,6 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	l := &hubLink{id: id.New("l_"), remote: r.RemoteAddr, separate: isFromOtherMachine(r), conn: conn}
 	if l.client, err = reversehttp.Open(context.WithoutCancel(r.Context()), conn); err != nil {
 		return
-	}
-	if h.Service == Streaming { // a connector reports no version, and one of captions has no jobs
-		if err := rpc.RequireRoute("the streaming connector", l.call(r.Context(), JobsPath, struct{}{}, nil)); errors.Is(err, version.ErrOutdated) {
-			h.refusals.Record(r.RemoteAddr, err, h.log)
-			return
-		}
 	}
 	if !h.add(l) {
 		return

@@ -28,7 +28,7 @@ func TestOutdatedGatewayIsRefused(t *testing.T) {
 	server := httptest.NewTLSServer(hub)
 	var running sync.WaitGroup
 	t.Cleanup(func() { running.Wait(); hub.Close(); server.Close() })
-	for i, version := range []string{"1.1.0", "1.2.0"} {
+	for i, version := range []string{"1.2.0", "1.3.0"} {
 		link := must.Get(phonelink.New(phonelink.Config{URL: server.URL, Token: "token", TLS: &tls.Config{InsecureSkipVerify: true}}))(t)
 		link.SetDialIn(phonelink.DialIn{SIPHost: version})
 		admin := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"gateways":[{"version":%q}]}`, version) })
@@ -36,12 +36,12 @@ func TestOutdatedGatewayIsRefused(t *testing.T) {
 		must.WaitFor(t, "the check of "+version, func() bool { return checked.Load() > int64(i) })
 	}
 	must.WaitFor(t, "a gateway's address", func() bool { return hub.DialIn().SIPHost != "" })
-	if host := hub.DialIn().SIPHost; host != "1.2.0" || hub.Stats().Gateways != 1 {
+	if host := hub.DialIn().SIPHost; host != "1.3.0" || hub.Stats().Gateways != 1 {
 		t.Errorf("the first of %d gateways is %s", hub.Stats().Gateways, host)
 	}
 	must.WaitFor(t, "the refused gateway's next attempt", func() bool { return checked.Load() > 2 })
 	phones := Phones{hub: hub, trunks: new(dependency.Set).NewGroup()}
-	if found := phones.reportGatewayProblems(t.Context()); len(found) != 1 || found[0].Found != "a SIP gateway is older than version 1.2.0" {
+	if found := phones.reportGatewayProblems(t.Context()); len(found) != 1 || found[0].Found != "a SIP gateway is older than version 1.3.0" {
 		t.Errorf("got %+v", found)
 	}
 }

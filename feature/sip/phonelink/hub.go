@@ -173,7 +173,7 @@ func (h *Hub) Close() {
 
 // serveLink lists a gateway for as long as it streams its DialIn.
 func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
-	conn, err := reversehttp.Accept(w, r)
+	conn, err := h.refusals.Accept(w, r, h.cfg.Log)
 	if err != nil {
 		return // Accept has answered
 	}
@@ -202,7 +202,7 @@ func (h *Hub) serveLink(w http.ResponseWriter, r *http.Request) {
 	h.cfg.Log.Info("sip: gateway disconnected", slog.String("remote", r.RemoteAddr), slog.Any("cause", err))
 }
 
-// FindRefusal returns the error of CheckGateway for a gateway that is still trying to connect, or nil.
+// FindRefusal returns why a gateway that is still trying to connect is refused, or nil.
 func (h *Hub) FindRefusal() error { return h.refusals.FindRecent() }
 
 func (h *Hub) add(g *gateway) bool {

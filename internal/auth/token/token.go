@@ -34,7 +34,7 @@ const (
 	Open Audience = "open" // open a meeting
 	Pass Audience = "pass" // come back into a room that one was let into
 
-	// Stage is Pass for a viewer on the stage. Release 1.2.0, which would give such a guest more, does not accept it.
+	// Stage is Pass for a viewer on the stage.
 	Stage Audience = "stage"
 
 	Ingest Audience = "ingest" // publish into a room over WHIP
@@ -44,7 +44,7 @@ const (
 	// of the host and Device the ID of the call.
 	Telephone Audience = "telephone"
 	// ApplicationCall is Telephone in an application's room. Subject is the application and Device the key of
-	// the call. Release 1.2.0, which does not list calls, does not accept it.
+	// the call.
 	ApplicationCall Audience = "call"
 
 	KMS   Audience = "kms"   // open a channel to the KMS of one's own domain

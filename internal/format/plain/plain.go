@@ -28,7 +28,6 @@ type Coder struct {
 	r       Reader // carries the error of either way
 	reading bool
 	compact bool
-	version int
 	parts   []Part // nil without TrackParts
 	owned   bool   // within BeginOwned
 }
@@ -41,13 +40,6 @@ func NewReader(b []byte) *Coder { return &Coder{r: Read(b), reading: true} }
 
 // Reading says which way the Coder goes.
 func (c *Coder) Reading() bool { return c.reading }
-
-// SetVersion records the version of the format, so that nested descriptions can skip fields that
-// an older version lacks.
-func (c *Coder) SetVersion(v int) { c.version = v }
-
-// Before reports whether the format is older than version v. Without SetVersion it is the newest.
-func (c *Coder) Before(v int) bool { return c.version != 0 && c.version < v }
 
 // UseVarints codes all further integers and counts as varints instead of in a fixed size.
 func (c *Coder) UseVarints() { c.compact = true }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sotto-edge/sotto/internal/net/budget"
 	"github.com/sotto-edge/sotto/internal/system/run"
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // Dialer keeps a WebSocket open to a server that calls Accept. All fields are required.
@@ -50,12 +51,15 @@ func (d Dialer) dial(ctx context.Context) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
 	socket, response, err := websocket.Dial(ctx, d.URL, &websocket.DialOptions{
-		HTTPClient: d.Client, HTTPHeader: http.Header{"Authorization": {"Bearer " + d.Token}},
+		HTTPClient: d.Client, HTTPHeader: version.Report(http.Header{"Authorization": {"Bearer " + d.Token}}),
 	})
 	if response != nil && response.StatusCode == http.StatusUnauthorized {
 		return nil, d.Unauthorized
 	}
-	if err != nil {
+	if err = version.CheckHandshake(response, err); err != nil {
+		if socket != nil {
+			_ = socket.CloseNow()
+		}
 		return nil, err
 	}
 	return wrapSocket(socket), nil
@@ -79,8 +83,12 @@ func (a *Authenticator) Authenticate(w http.ResponseWriter, r *http.Request) boo
 	return false
 }
 
-// Accept upgrades the authenticated request of a Dialer. If it fails, it has answered the request.
+// Accept upgrades the authenticated request of a Dialer, unless that is outdated. If it fails, it has
+// answered the request.
 func Accept(w http.ResponseWriter, r *http.Request) (*Conn, error) {
+	if err := version.CheckRequest(w, r); err != nil {
+		return nil, err
+	}
 	socket, err := websocket.Accept(w, r, nil)
 	if err != nil {
 		return nil, err

@@ -1,9 +1,13 @@
 package reversehttp
 
 import (
+	"errors"
 	"log/slog"
+	"net/http"
 	"sync"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 // refusalLifetime far exceeds the two seconds after which a [Dialer] tries again.
@@ -14,6 +18,15 @@ type Refusals struct {
 	mu                  sync.Mutex
 	cause               error
 	refusedAt, loggedAt time.Time
+}
+
+// Accept is [Accept], and records the refusal of an outdated process.
+func (r *Refusals) Accept(w http.ResponseWriter, request *http.Request, log *slog.Logger) (*Conn, error) {
+	conn, err := Accept(w, request)
+	if errors.Is(err, version.ErrOutdated) {
+		r.Record(request.RemoteAddr, err, log)
+	}
+	return conn, err
 }
 
 // Record logs a refusal, at most once a minute. The caller closes the connection at once, so that the process

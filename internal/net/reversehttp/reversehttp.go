@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
+
+	"github.com/sotto-edge/sotto/internal/version"
 )
 
 const (
@@ -64,7 +66,7 @@ func configureHTTP2() (*http.Protocols, *http.HTTP2Config) {
 // Serve serves one connection until it or the context ends.
 func Serve(ctx context.Context, conn *Conn, handler http.Handler) {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	server := &http.Server{Handler: handler, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
+	server := &http.Server{Handler: version.Wrap(handler), ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	server.Protocols, server.HTTP2 = configureHTTP2()
 	_ = server.Serve(&singleListener{conn: conn}) // always net.ErrClosed
 }
@@ -72,7 +74,7 @@ func Serve(ctx context.Context, conn *Conn, handler http.Handler) {
 // ServeHTTP1 is Serve with HTTP/1.1, which a WebSocket needs. It is for a stream of ServeTunnel.
 func ServeHTTP1(ctx context.Context, conn *Conn, handler http.Handler) {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	server := &http.Server{Handler: handler, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
+	server := &http.Server{Handler: version.Wrap(handler), ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	_ = server.Serve(&singleListener{conn: conn}) // always net.ErrClosed
 }
 

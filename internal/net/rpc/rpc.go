@@ -5,6 +5,7 @@
 //
 // Guarantees:
 //   - A handler reads at most Server.MaxRequestBytes, and Call at most Client.MaxResponseBytes.
+//   - Both sides report their versions, and refuse an outdated peer.
 //   - The package never repeats a call.
 package rpc
 
@@ -12,7 +13,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -45,15 +45,6 @@ type StatusError struct {
 // Error implements error.
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("call %s: status %d: %.200s", e.Path, e.Status, e.Body)
-}
-
-// RequireRoute takes the result of a call that every supported release serves. It turns status 404
-// into the refusal of an outdated peer, and returns any other result unchanged.
-func RequireRoute(peer string, err error) error {
-	if response, ok := errors.AsType[*StatusError](err); ok && response.Status == http.StatusNotFound {
-		return version.RefusePeer(peer)
-	}
-	return err
 }
 
 // Call sends in and decodes the response into out. If in is nil, the request has no body; if out is
@@ -101,8 +92,13 @@ func (c Client) Open(ctx context.Context, method, url string, body io.Reader) (i
 	if err != nil {
 		return nil, err
 	}
+	version.Report(request.Header)
 	response, err := c.Send(request)
 	if err != nil {
+		return nil, fmt.Errorf("call %s: %w", request.URL.Path, err)
+	}
+	if err := version.CheckHeader("the peer", response.Header); err != nil {
+		_ = response.Body.Close()
 		return nil, fmt.Errorf("call %s: %w", request.URL.Path, err)
 	}
 	if response.StatusCode == http.StatusOK || response.StatusCode == http.StatusNoContent {
@@ -146,6 +142,9 @@ func NewHandler[In, Out any](s Server, handle func(context.Context, In) (Out, er
 
 // ReadRequest decodes the body of a request, or answers with an error and reports false.
 func (s Server) ReadRequest(w http.ResponseWriter, r *http.Request, in any) bool {
+	if version.CheckRequest(w, r) != nil {
+		return false
+	}
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, s.MaxRequestBytes)).Decode(in)
 	if err != nil {
 		s.writeError(w, r, http.StatusBadRequest, err)

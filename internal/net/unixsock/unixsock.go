@@ -58,10 +58,3 @@ func known(c *net.UnixConn, path string) error {
 	}
 	return nil
 }
-
-// FindPeerPID returns the process that has connected the other end of c, or created the pair. It returns 0 if
-// that is unknown.
-func FindPeerPID(c *net.UnixConn) int {
-	_, pid, _ := peer(c) // 0 after an error
-	return pid
-}

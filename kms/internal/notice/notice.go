@@ -8,7 +8,6 @@ const (
 	Request = "\x01\x01"
 	// KindIdentity is the first byte of that answer.
 	KindIdentity = 2
-	// Credential is the notice. A service sends it only after Request, because a relay of version 1.2.0
-	// would pass it to the client.
+	// Credential is the notice. A service sends it only after Request.
 	Credential = "\x07"
 )

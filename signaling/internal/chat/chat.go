@@ -7,8 +7,6 @@ package chat
 
 import (
 	"errors"
-	"iter"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -170,17 +168,3 @@ func (l *Log) removeAt(i int) {
 	l.textBytes -= l.messages[i].size()
 	l.messages = slices.Delete(l.messages, i, i+1)
 }
-
-// Restrictions is the part of a checkpoint in which release 1.2.0 keeps the authors whose chat is disabled.
-type Restrictions struct{ disabled map[string]bool }
-
-// Disable adds an author.
-func (r *Restrictions) Disable(author string) {
-	if r.disabled == nil {
-		r.disabled = map[string]bool{}
-	}
-	r.disabled[author] = true
-}
-
-// List yields the authors.
-func (r *Restrictions) List() iter.Seq[string] { return maps.Keys(r.disabled) }

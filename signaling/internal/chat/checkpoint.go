@@ -2,7 +2,6 @@ package chat
 
 import (
 	"github.com/sotto-edge/sotto/internal/format/plain"
-	"github.com/sotto-edge/sotto/signaling/internal/coding"
 )
 
 // Code writes the log to a checkpoint, or reads it into an empty Log.
@@ -25,9 +24,6 @@ func (l *Log) Code(c *plain.Coder) {
 	plain.Int(c, &l.lastID)
 	c.Bool(&l.truncated)
 }
-
-// Code writes the restrictions to a checkpoint, or reads them.
-func (r *Restrictions) Code(c *plain.Coder) { coding.Map(c, &r.disabled, (*plain.Coder).Bool) }
 
 // Visit calls visit for each message. It may set the fields that Code leaves out.
 func (l *Log) Visit(visit func(id string, m *Message)) {

@@ -49,9 +49,7 @@ func (m *member) code(c *plain.Coder, now time.Time) {
 	coding.Offset(c, &m.addAt, now)
 	plain.Int(c, &m.ackedStep)
 	plain.Text(c, &m.sponsor)
-	if !c.Before(2) {
-		c.Bool(&m.telephone)
-	}
+	c.Bool(&m.telephone)
 }
 
 func (s *sequencer) code(c *plain.Coder, now time.Time) {

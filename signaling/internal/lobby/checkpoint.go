@@ -24,9 +24,7 @@ func (q *Queue) Code(c *plain.Coder) {
 		plain.Text(c, &e.Role)
 		plain.Text(c, &e.Holder)
 		plain.Text(c, &e.PassID)
-		if !c.Before(2) {
-			c.Bool(&e.Telephone)
-		}
+		c.Bool(&e.Telephone)
 		if !c.Reading() {
 			return
 		}
@@ -51,8 +49,6 @@ func (d *Decisions) Code(c *plain.Coder, now time.Time) {
 		plain.Text(c, &e.State)
 		plain.Text(c, &e.Pass)
 		coding.Offset(c, &e.Expires, now)
-		if !c.Before(2) {
-			plain.Text(c, &e.Sponsor)
-		}
+		plain.Text(c, &e.Sponsor)
 	})
 }

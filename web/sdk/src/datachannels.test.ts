@@ -25,7 +25,7 @@ class FakeChannel {
 }
 
 /** Sends a message, and starts a flush whose outcome is then in `result.outcome`. */
-async function startFlush({ isReady = true, bufferedAmount = 0 } = {}) {
+async function startFlush({ isReady = true } = {}) {
   const channel = new FakeChannel();
   const pc = { connectionState: 'connected', sctp: { state: 'connected' }, addEventListener() {}, createDataChannel: () => channel };
   const state = { screen: 'meeting', people: [], encryption: { keyHolders: [] }, consent: { pending: [] } };
@@ -34,7 +34,6 @@ async function startFlush({ isReady = true, bufferedAmount = 0 } = {}) {
   channels.startSession();
   channels.handleAction({ type: 'joined', reply: { limits: { dataBytes: 1 } } } as Action);
   await channels.send({ topic: 'note', to: '', payload: new Uint8Array() });
-  channel.bufferedAmount = bufferedAmount;
   if (isReady) channel.onmessage({ data: 'ready' });
   const result = { outcome: 'pending' };
   void channels.flush().then(() => 'confirmed', ({ code }: { code: string }) => code).then((outcome) => { result.outcome = outcome; });
@@ -73,10 +72,13 @@ test('a retry does not confirm the messages of a flush that timed out', async ()
   await expect(channels.flush()).rejects.toMatchObject({ code: 'interrupted' });
 });
 
-test('with a server of version 1.2.0, the channel closes once its buffer is empty', async () => {
-  const { channel, result } = await startFlush({ isReady: false, bufferedAmount: 1 });
-  expect(channel.readyState).toBe('open');
-  channel.bufferedAmount = 0;
+test('a flush waits until the server is ready', async () => {
+  const { channel, result } = await startFlush({ isReady: false });
+  await vi.advanceTimersByTimeAsync(5000);
+  expect([result.outcome, channel.send.mock.calls.length]).toEqual(['pending', 1]);
+  channel.onmessage({ data: 'ready' });
   await vi.advanceTimersByTimeAsync(100);
-  expect([result.outcome, channel.readyState, channel.send.mock.calls.length]).toEqual(['confirmed', 'closed', 1]);
+  channel.onmessage({ data: 'flushed' });
+  await vi.advanceTimersByTimeAsync(100);
+  expect(result.outcome).toBe('confirmed');
 });

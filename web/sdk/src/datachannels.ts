@@ -28,7 +28,6 @@ const maxBacklogBytes = 16 << 20; // of one received channel
 const timeoutMs = 15_000;
 const rosterDelayMs = 10_000; // between a change of the roster and that of the keys or channels
 const inFlightMs = 30_000; // from sending a message to its last receiver, or to the news of its loss
-const readyTimeoutMs = 2000; // a server of version 1.2.0 does not send `ready`
 const pollMs = 20;
 
 /** Resolves after a short time, or when a channel drains: a hidden tab's timers are throttled. */
@@ -134,25 +133,18 @@ export class DataChannels {
     const start = performance.now();
     const isInterrupted = () => !peer || this.room.peer !== peer || this.interruptions !== interruptions || peer.pc.sctp?.state === 'closed';
     const isOpen = () => channel.readyState === 'open';
-    const waitUntil = async (isDone: () => boolean, limitMs = timeoutMs) => {
-      while (!isDone() && !isInterrupted() && performance.now() - start < limitMs) await pause();
+    const waitUntil = async (isDone: () => boolean) => {
+      while (!isDone() && !isInterrupted() && performance.now() - start < timeoutMs) await pause();
     };
-    await waitUntil(() => this.replies.has(channel) || !isOpen(), readyTimeoutMs);
+    await waitUntil(() => this.replies.has(channel) || !isOpen());
     if (!isOpen() || isInterrupted()) return 'interrupted';
-    if (this.replies.has(channel)) {
-      this.replies.set(channel, 'pending');
-      channel.send('flush');
-      await waitUntil(() => this.replies.get(channel) === 'flushed' || this.replies.get(channel) === 'lost' || !isOpen());
-      const reply = this.replies.get(channel);
-      if (reply === 'flushed' || reply === 'lost') return reply;
-      return isOpen() && !isInterrupted() ? 'timeout' : 'interrupted';
-    }
-    // Such a server confirms by closing its side. Older Firefox discards what is buffered at close().
-    await waitUntil(() => channel.bufferedAmount === 0);
-    if (channel.bufferedAmount === 0) channel.close();
-    await waitUntil(() => channel.readyState === 'closed');
-    if (isInterrupted()) return 'interrupted';
-    return channel.readyState === 'closed' ? 'flushed' : 'timeout';
+    if (!this.replies.has(channel)) return 'timeout';
+    this.replies.set(channel, 'pending');
+    channel.send('flush');
+    await waitUntil(() => this.replies.get(channel) === 'flushed' || this.replies.get(channel) === 'lost' || !isOpen());
+    const reply = this.replies.get(channel);
+    if (reply === 'flushed' || reply === 'lost') return reply;
+    return isOpen() && !isInterrupted() ? 'timeout' : 'interrupted';
   }
 
   /** Has the next reliable message open a new channel, even if this one never finishes closing. */

@@ -40,7 +40,7 @@ test.each([
   ['contact-rule', 'contact_rule'],
   ['e2ee-required', 'e2ee_required'],
   ['of-a-later-version', 'forbidden'],
-  ['', 'forbidden'], // as from a node of 1.2.0
+  ['', 'forbidden'],
 ])('the cause "%s" selects the text %s', (cause, code) => {
   expect(selectTextCode(new Failure('forbidden', 'a contact rule of a separates b and c', 0, cause), (key) => key === 'contact_rule')).toBe(code);
 });

@@ -47,11 +47,7 @@ func (v tokensJoin) Run(c *ctl.Client) error {
 
 // Run issues a token for creating meetings.
 func (v tokensOpener) Run(c *ctl.Client) error {
-	body := map[string]any{"lifetimeSeconds": int(v.Lifetime.Seconds())}
-	if v.Name != "" { // a node of 1.2.0 refuses the field
-		body["name"] = v.Name
-	}
-	return issueToken(c, "/opener-tokens", body)
+	return issueToken(c, "/opener-tokens", map[string]any{"name": v.Name, "lifetimeSeconds": int(v.Lifetime.Seconds())})
 }
 
 // Run issues a WHIP or WHEP token.

@@ -3,7 +3,6 @@ package dlp
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -12,9 +11,7 @@ import (
 	"github.com/sotto-edge/sotto/control/webhook"
 	"github.com/sotto-edge/sotto/feature/messaging/content"
 	"github.com/sotto-edge/sotto/internal/auth/token"
-	"github.com/sotto-edge/sotto/internal/version"
 	"github.com/sotto-edge/sotto/kms/dlpregistry"
-	kmswire "github.com/sotto-edge/sotto/kms/wire"
 )
 
 // maxURLBytes lets an audit record hold the URL.
@@ -35,9 +32,7 @@ type approvedProviders struct{ list atomic.Pointer[[]Provider] }
 
 func (a *approvedProviders) fetchProviders(ctx context.Context, keys *content.Keys) error {
 	output, err := keys.RunCommand(ctx, dlpregistry.FetchCommand)
-	if errors.Is(err, kmswire.Refuse(kmswire.StatusForbidden, "")) {
-		return version.RefusePeer("the KMS") // a supported one lets this service run the command
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	var providers []Provider

@@ -21,7 +21,6 @@ import (
 	"github.com/sotto-edge/sotto/feature/messaging/content"
 	"github.com/sotto-edge/sotto/feature/messaging/contentlink"
 	"github.com/sotto-edge/sotto/feature/messaging/index"
-	"github.com/sotto-edge/sotto/internal/net/rpc"
 	"github.com/sotto-edge/sotto/kms/keyring"
 )
 
@@ -89,7 +88,7 @@ func (s *searcher) listSegments(ctx context.Context, scope index.Scope) (segment
 		if err == nil {
 			segments, err = index.ListBlocks.Call(ctx, s.env.Core, scope)
 		}
-		return rpc.RequireRoute("the appliance", err)
+		return err
 	})
 	if err := calls.Wait(); err != nil {
 		return nil, nil, err

@@ -67,8 +67,7 @@ An error of signaling or of an HTTP API has a stable 'code'. Where refusals shar
 'cause' tells them apart, and 'subject' may name what the cause concerns. Never match the English
 message, which can change.
 
-If the cause is missing or unknown to your program, go by the code. A node of version 1.2.0 sends
-causes only for an automatic rejoin.
+If the cause is missing or unknown to your program, go by the code.
 
 | Cause | Codes | Meaning |
 |---|---|---|

@@ -17,8 +17,7 @@ export function isForbiddenTo(p: Participant | undefined, room: Rules, what: Abi
 
 /** Reports whether a host has forbidden something to the local participant. */
 export function isForbidden({ rules, people, me }: RuleState, what: Ability): boolean {
-  const self = findParticipant(people, me);
-  return isForbiddenTo(self, rules, what) || (what === 'chat' && !!self?.quiet); // a node of release 1.2.0 has no rules
+  return isForbiddenTo(findParticipant(people, me), rules, what);
 }
 
 /** Reports whether both the token and the rules allow something. */

@@ -313,12 +313,12 @@ export class Members {
     this.disputes = disputes;
     const withheld = [...departed ?? [], ...disputes.removed];
     const remove = [...roles.keys()].filter((account) => !accounts.has(account) && !disputes.added.includes(account)).concat(removed);
-    let add = members.filter(({ account, role }) => (roles.has(account) ? this.trustsRoles && role === 'moderator' && roles.get(account) !== role : !withheld.includes(account)));
-    // The roles come first, because they decide who may repair the rest. A server of 1.2.0 has no tickets, but accepts a moderator's promotions.
+    let add = members.filter(({ account }) => !roles.has(account) && !withheld.includes(account));
+    // The roles come first, because they decide who may repair the rest.
     const listModerators = (list: readonly wire.Member[]): string => list.filter(({ role }) => role === 'moderator').map(({ account }) => account).sort().join();
     const epochs = listModerators(members) === listModerators(routed) ? null : await this.repairRoles();
     if (epochs && epochs.before !== listedEpoch) return;
-    if (epochs) add = add.filter(({ account }) => !roles.has(account)).map(({ account }) => ({ account, role: 'participant' }));
+    if (epochs) add = add.map(({ account }) => ({ account, role: 'participant' }));
     const epoch = epochs?.after ?? listedEpoch;
     // Removals go alone, so that a refused addition cannot block them. The next call continues a long repair.
     if (remove.length > 0) await this.submitRepair({ epoch, remove: remove.slice(0, maxListedMembers) });

@@ -1,6 +1,5 @@
 // What a member's side of the questions needs of its session, and the steps that hosts and other members share.
 
-import { failureOf } from '../api';
 import { parseMember } from '../e2ee/format';
 import type { MlsEpoch } from '../e2ee/mls';
 import type { ViewerAccess } from '../e2ee/viewersecret';
@@ -88,9 +87,8 @@ export class Refresher {
     try {
       await this.work();
       this.failures = 0;
-    } catch (error) {
-      // A node of an earlier release does not know the request.
-      if (failureOf(error).code !== 'bad_request') delayMs = Math.min(retryMs * 2 ** this.failures++, maxRetryMs);
+    } catch {
+      delayMs = Math.min(retryMs * 2 ** this.failures++, maxRetryMs);
     }
     if (this.isClosed) return;
     [this.state, this.restsUntil] = ['idle', Date.now() + this.intervalMs];

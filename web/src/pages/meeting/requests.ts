@@ -32,7 +32,7 @@ export class MeetingRequests {
 
   /** Host only: whether others have to knock, and whether anybody else may come. */
   async setDoor(change: Partial<Door>): Promise<void> {
-    const { lobby, locked } = this.app.state.door; // a node of release 1.2.0 keeps neither
+    const { lobby, locked } = this.app.state.door;
     await this.tell(this.app.room.ask('door', {
       door: { lobby, locked, ...change }, keepLobby: change.lobby === undefined, keepLock: change.locked === undefined, reopen: change.afterRemoval === false,
     }));

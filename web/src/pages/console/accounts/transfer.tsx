@@ -32,9 +32,7 @@ async function verifyCredential(text: string): Promise<string> {
   const credential = extractCredential(text);
   if (!credential) throw new Error(keys('error.officer_required'));
   await runCommand(account, 'verify-officer', {}, credential).catch((error: unknown) => {
-    const { code } = failureOf(error);
-    if (code === 'officer_required') throw new Error(keys('error.officer_required'));
-    if (code !== 'bad_request') throw error; // a KMS of 1.2.0 lacks the command
+    throw failureOf(error).code === 'officer_required' ? new Error(keys('error.officer_required')) : error;
   });
   return credential;
 }

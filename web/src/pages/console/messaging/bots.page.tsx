@@ -1,6 +1,5 @@
 import type { VNode } from 'preact';
 import { groupApprovals } from '../../../lib/account/approvals';
-import { failureOf } from '../../../lib/api';
 import { consoleText } from '../../../ui/text/console';
 import { accountChoices, isAdministrator, lookUpNames, toPage } from '../accounts/names';
 import { NameCell, ViewTabs, accountManagers, formatLastActive } from '../accounts/parts';
@@ -142,10 +141,7 @@ function ListingDialog({ app }: { app: Identity['App'] }): VNode {
   const path = { id: app.id };
   const form = useDocumentForm({
     name: 'app', document: app, toValues: ({ name, description, listed }) => ({ name, description, listed }),
-    read: () => api.read('/v1/apps/{id}', { path }).catch((error: unknown) => {
-      if (failureOf(error).code !== 'not_found') throw error;
-      return { document: app, version: '' }; // an identity service of 1.2.0 lacks this operation
-    }),
+    read: () => api.read('/v1/apps/{id}', { path }),
     save: ({ changes, version }) => api.put('/v1/apps/{id}', { path, body: changes, version }),
   });
   return (

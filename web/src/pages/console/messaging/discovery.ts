@@ -3,7 +3,6 @@
 
 import { fromBase64 } from '../../../lib/account/bytes';
 import type { Bytes } from '../../../lib/account/bytes';
-import { Failure } from '../../../lib/api';
 import { countChunks, openChunk, parseStoredFile } from '../../../lib/messaging/attachment';
 import type { StoredFile } from '../../../lib/messaging/attachment';
 import { ServiceChannel } from '../../../lib/messaging/servicechannel';
@@ -68,8 +67,7 @@ export class Discovery {
 
   /** Returns a page, which can be empty although it has a cursor. */
   async search(query: DiscoveryQuery, cursor: string, limit: number): Promise<RecordPage> {
-    const page = await this.call<Partial<RecordPage> & { warning?: string }>('search', { ...query, ...(cursor ? { cursor } : {}), limit });
-    if (page.warning) throw new Failure('bad_request', page.warning); // a service of 1.2.0 has misread the keywords
+    const page = await this.call<Partial<RecordPage>>('search', { ...query, ...(cursor ? { cursor } : {}), limit });
     const records = (page.records ?? []).map((record) => (record.files ? { ...record, files: record.files.filter(parseStoredFile) } : record));
     return { records, spaces: page.spaces ?? [], cursor: page.cursor ?? '' };
   }

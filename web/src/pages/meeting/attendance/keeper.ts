@@ -1,6 +1,5 @@
 // Keeps a host's copy of the attendance current, so that it can be saved however the meeting ends.
 
-import { failureOf } from '../../../lib/api';
 import type { Room } from '../../../lib/meeting/room';
 import type { State } from '../../../lib/meeting/state';
 import { readTab, writeTab } from '../../../lib/settings';
@@ -41,8 +40,6 @@ export class AttendanceKeeper {
   private last: State | undefined;
   private isStale = false;
   private isPolling = false;
-  /** The session whose server has refused the request, as release 1.2.0 does. */
-  private refusedSession = '';
   private reading: Promise<unknown> = Promise.resolve();
 
   constructor(host: Host) {
@@ -106,12 +103,9 @@ export class AttendanceKeeper {
     this.isPolling = true;
     while (this.isStale) {
       const state = this.host.store.get();
-      if (!isHosting(state) || state.me === this.refusedSession || this.copy?.isPresentOnly) break;
+      if (!isHosting(state) || this.copy?.isPresentOnly) break;
       this.isStale = false;
-      await this.read(false).catch((error: unknown) => {
-        if (failureOf(error).code === 'bad_request') this.refusedSession = state.me;
-        else this.isStale = true;
-      });
+      await this.read(false).catch(() => { this.isStale = true; });
       await new Promise((resolve) => setTimeout(resolve, minIntervalMs));
     }
     this.isPolling = false;
