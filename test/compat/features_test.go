@@ -95,6 +95,7 @@ var features = []feature{
 	{name: "threads", since: "d2f72762", write: writeAsNewUser("write-followed-thread", "peggy@example.org"), check: checkWithClient("check-followed-thread")},
 	{name: "conversation", since: "04c89282", write: writeConversation, check: checkWithClient("check-conversation")},
 	{name: "endless series", since: "04c89282", write: writeAsNewUser("write-endless-series", "sybil@example.org"), check: checkWithClient("check-endless-series")},
+	{name: "room rules", since: "ce460697", write: writeAsNewUser("write-room-rules", "trent@example.org"), check: checkWithClient("check-room-rules")},
 }
 
 // listFeatures returns the features that a release has.

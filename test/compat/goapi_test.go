@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -12,13 +11,6 @@ import (
 	"github.com/sotto-edge/sotto/test/archtest"
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
-
-// announcedRemoval matches the lines about fields that were not supported, or whose removal is an upgrade step
-// in the changelog.
-var announcedRemoval = regexp.MustCompile(`(?m)^- \S*\b(Config\.(AskConsent|Internal)|Records\.Warning|ExportSummary\.Warning): removed$`)
-
-// aliasedType matches the line about perc/frame.Codec, which has become an alias. Programs cannot tell.
-var aliasedType = regexp.MustCompile(`(?m)^- Frame\.Codec: changed from \S+/perc/frame\.Codec to \S+/internal/media/rtp\.Codec$`)
 
 // TestAPIOfClients compares the packages whose `go doc` the manual refers to with the last release.
 func TestAPIOfClients(t *testing.T) {
@@ -39,8 +31,7 @@ func TestAPIOfClients(t *testing.T) {
 		}
 		name := fmt.Sprintf("%s-%x.export", filepath.Base(pkg), tools[:4])
 		report := run(t, apidiff, "-incompatible", exportAPI(source, lastRelease.cachePath(name)), exportAPI(*tree, filepath.Join(scratch, name)))
-		report = aliasedType.ReplaceAllString(report, "")
-		if report = strings.TrimSpace(announcedRemoval.ReplaceAllString(report, "")); report != "" {
+		if report = strings.TrimSpace(report); report != "" {
 			t.Errorf("%s is incompatible with %s:\n%s", pkg, lastRelease, report)
 		}
 	}

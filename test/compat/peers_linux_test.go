@@ -8,43 +8,40 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/test/lab"
 	"github.com/sotto-edge/sotto/test/lab/messaginglab"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
 
-// outdatedRelease is 1.0.0, which is too old to be a peer.
-const outdatedRelease release = "bf7ea736"
+// outdatedRelease is 1.2.0, which is too old to be a peer.
+const outdatedRelease release = "04c89282"
 
-func TestOnlyAnOutdatedInstallationIsRefused(t *testing.T) {
+func TestLastReleaseFederates(t *testing.T) {
 	suite.Require(t, suite.Compat)
 	own := messaginglab.StartOrganizationWith(t, currentBinary(t), "own.example")
-	outdated := messaginglab.StartOrganizationWith(t, outdatedRelease.buildBinary(t), "outdated.example")
-	supported := messaginglab.StartOrganizationWith(t, lastRelease.buildBinary(t), "supported.example")
-	must.Succeed(t, messaginglab.Federate(must.Context(t), outdated, supported, own))
-	must.Eventually(t, func() error {
-		down := must.Get(own.Node.Metrics(must.Context(t)))(t)["sotto_messaging_federation_unreachable_peers"]
-		if log := own.Log(); down != 1 || !strings.Contains(log, "the installation of outdated.example is older than version 1.2.0") {
-			return fmt.Errorf("%v peers are down, and the log is:\n%s", down, log)
-		}
-		return nil
-	})
-	if strings.Contains(own.Log(), "supported.example is older") {
-		t.Errorf("the last release was refused:\n%s", own.Log())
+	released := messaginglab.StartOrganizationWith(t, lastRelease.buildBinary(t), "released.example")
+	must.Succeed(t, messaginglab.Federate(must.Context(t), released, own))
+	for _, o := range []*messaginglab.Lab{own, released} {
+		must.Eventually(t, func() error {
+			metrics := must.Get(o.Node.Metrics(must.Context(t)))(t)
+			const prefix = "sotto_messaging_federation_"
+			if metrics[prefix+"resyncs_total"] == 0 || metrics[prefix+"unreachable_peers"]+metrics[prefix+"outdated_total"] > 0 {
+				return fmt.Errorf("the peers have not exchanged their memberships:\n%s", o.Log())
+			}
+			return nil
+		})
 	}
 }
 
-// Without the admin certificate, the new process cannot read the metrics of the old one.
-func TestPredecessorIsCheckedWithoutItsMetrics(t *testing.T) {
+func TestOnlyTheLastReleaseIsUpgradedInPlace(t *testing.T) {
 	suite.Require(t, suite.Compat)
-	for r, want := range map[release]string{outdatedRelease: "version 1.0.0 is too old for an upgrade in place", lastRelease: "upgrade complete"} {
+	for r, want := range map[release]string{outdatedRelease: "version 1.2.0 or earlier is too old for an upgrade in place", lastRelease: "upgrade complete"} {
 		link := filepath.Join(lab.TempDir(t), "sotto")
 		must.Succeed(t, os.Symlink(r.buildBinary(t), link))
 		n := lab.Start(t, lab.Config{Binary: link}).Nodes[0]
 		must.Succeed(t, os.Remove(link), os.Symlink(currentBinary(t), link))
-		must.Succeed(t, os.Remove(filepath.Join(datadir.Admin(n.DataDir), "cert.pem")), syscall.Kill(n.PID(), syscall.SIGUSR1))
+		must.Succeed(t, syscall.Kill(n.PID(), syscall.SIGUSR1))
 		must.Eventually(t, func() error {
 			if log := n.Log(); !strings.Contains(log, want) {
 				return fmt.Errorf("release %s has not logged %q:\n%s", r, want, log)

@@ -17,11 +17,11 @@ import (
 type release string
 
 // releases lists the releases under test, oldest first. 996f668 is version 0.1.0, 812db1cf is 0.2.0,
-// bf7ea736 is 1.0.0, d2f72762 is 1.1.0, and 04c89282 is 1.2.0.
-var releases = []release{"996f668", "812db1cf", "5493bb0e", "bf7ea736", "d2f72762", lastRelease}
+// bf7ea736 is 1.0.0, d2f72762 is 1.1.0, 04c89282 is 1.2.0, and ce460697 is 1.3.0.
+var releases = []release{"996f668", "812db1cf", "5493bb0e", "bf7ea736", "d2f72762", "04c89282", lastRelease}
 
 // lastRelease is the only one whose programs are supported as peers.
-const lastRelease release = "04c89282"
+const lastRelease release = "ce460697"
 
 // sinceBackupSets is the first release with scheduled backups.
 const sinceBackupSets release = "5493bb0e"

@@ -14,17 +14,17 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
-// TestPackagedClusterIsUpgraded takes three nodes with the built-in database from the package of 1.2.0 to the
+// TestPackagedClusterIsUpgraded takes three nodes with the built-in database from the package of 1.3.0 to the
 // current one, as docs/operate/upgrading.md and the changelog say. Each node has a participant of an encrypted meeting.
 func TestPackagedClusterIsUpgraded(t *testing.T) {
 	shared := createClusterBridge(t, runtime.GOARCH+".deb")
-	run(t, "sh", "-ec", `mv "$1"/sotto_*.deb "$1/current.deb"; cp "$2" "$1/sotto_1.2.0.deb"`, "-", shared, locatePackageWithoutStrictMode())
+	run(t, "sh", "-ec", `mv "$1"/sotto_*.deb "$1/current.deb"; cp "$2" "$1/sotto_1.3.0.deb"`, "-", shared, locateLastPackage())
 	must.Succeed(t, os.Chmod(shared, 0o755)) // for apt's own user
 	version := run(t, "dpkg-deb", "--field", shared+"/current.deb", "Version")
 	nodes := selectSystem().formClusterFrom(t, shared, "sotto")
 	var servers []server
 	for _, m := range nodes {
-		m.awaitVersion("1.2.0")
+		m.awaitVersion("1.3.0")
 		servers = append(servers, m.connectDirectly(shared))
 	}
 	key, w := servers[0].createKey(servers[0].connectKMS("")), startWriter(t, nodes)
@@ -63,7 +63,7 @@ func TestPackagedClusterIsUpgraded(t *testing.T) {
 	primary.await(patronictl+"show-config", "synchronous_mode_strict: true")
 	expectPrivatePorts(t, nodes)
 	for i, m := range nodes {
-		m.await("sotto backup; ls /var/backups/sotto/{core,kms,identity}/*.age") // under 1.2.0, only the first node had that directory
+		m.await("sotto backup; ls /var/backups/sotto/{core,kms,identity}/*.age")
 		m.await("sotto doctor")
 		servers[i].expectKey(key)
 	}

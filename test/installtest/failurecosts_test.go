@@ -18,7 +18,7 @@ import (
 
 // TestFailureCostsWithBuiltinDatabase observes the rows of "What each failure costs" that concern the database.
 func TestFailureCostsWithBuiltinDatabase(t *testing.T) {
-	c := formEdgeCluster(t, func(*clusterMachine) {})
+	c := formEdgeCluster(t)
 	c.closeRoom(c.nodes[0])
 	for _, row := range []func(*testing.T){c.loseOwnerWithoutDatabase, c.isolateOwner, c.loseTwoNodesInTurn, c.loseTwoNodesAtOnce} {
 		awaitRedundancy(c.nodes...)

@@ -30,17 +30,15 @@ const (
 
 	// releaseWithPlainState is 1.1.0, whose setup writes the secrets of the kit to the disk.
 	releaseWithPlainState = "d2f72762"
-	// releaseWithoutStrictMode is 1.2.0, whose primary acknowledges writes without a standby.
-	releaseWithoutStrictMode = "04c89282"
+	// lastRelease is 1.3.0, the only one whose clusters upgrade while they run.
+	lastRelease = "ce460697"
 )
 
 func locateRelease(commit string) string { return checkout + "/.tools/releases/" + commit + "/sotto" }
 
 func locateEarlierEdge() string { return locateRelease(releaseWithPlainState) + "-edge" }
 
-func locateEdgeWithoutStrictMode() string { return locateRelease(releaseWithoutStrictMode) + "-edge" }
-
-func locatePackageWithoutStrictMode() string { return locateRelease(releaseWithoutStrictMode) + ".deb" }
+func locateLastPackage() string { return locateRelease(lastRelease) + ".deb" }
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -72,15 +70,15 @@ func buildAndRunInNamespace() error {
 			return err
 		}
 	}
-	for _, binary := range []string{previousBinary, locateRelease(releaseWithPlainState), locateEarlierEdge(), locateEdgeWithoutStrictMode()} {
+	for _, binary := range []string{previousBinary, locateRelease(releaseWithPlainState), locateEarlierEdge()} {
 		if _, err := os.Stat(binary); err != nil && suite.Selected(suite.Operations) {
 			if err := buildEarlierRelease(binary); err != nil {
 				fmt.Fprintln(os.Stderr, err) // only the test that needs it fails
 			}
 		}
 	}
-	if _, err := os.Stat(locatePackageWithoutStrictMode()); err != nil && suite.Selected(suite.Operations) {
-		if err := buildEarlierPackage(locatePackageWithoutStrictMode()); err != nil {
+	if _, err := os.Stat(locateLastPackage()); err != nil && suite.Selected(suite.Operations) {
+		if err := buildEarlierPackage(locateLastPackage()); err != nil {
 			fmt.Fprintln(os.Stderr, err) // only the test that needs it fails
 		}
 	}

@@ -35,7 +35,7 @@ func TestDatabaseAfterDemotion(t *testing.T) {
 		readStart = psql + "'SELECT pg_postmaster_start_time()'"
 		readLog   = "journalctl -u sotto-patroni | grep -e 'lost track' -e 'pre-promote'"
 	)
-	c := formEdgeCluster(t, func(*clusterMachine) {})
+	c := formEdgeCluster(t)
 	awaitRedundancy(c.nodes[0])
 	primary, _, standby := c.listRoles()
 

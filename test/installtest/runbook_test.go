@@ -71,11 +71,10 @@ func (m *clusterMachine) followJoinRemedy(text string, nodes []*clusterMachine, 
 }
 
 // formEdgeCluster returns three nodes with a virtual address. prepare runs on each machine before its setup.
-func formEdgeCluster(t *testing.T, prepare func(*clusterMachine)) *edgeCluster {
+func formEdgeCluster(t *testing.T) *edgeCluster {
 	c := &edgeCluster{shared: createClusterBridge(t, "sotto-edge_*_"+runtime.GOARCH+".deb")}
 	for n := range 3 {
 		c.nodes = append(c.nodes, selectSystem().bootWithPackage(t, c.shared, "sotto-edge", n+1))
-		prepare(c.nodes[n])
 	}
 	first := c.nodes[0]
 	start, cluster, _ := strings.Cut(strings.ReplaceAll(readBlock(t, "start/cluster.md", "setup cluster"), "203.0.113.10", virtualAddress), "\n")
@@ -96,7 +95,7 @@ func (c *edgeCluster) listRoles() (primary, synchronous, other *clusterMachine) 
 
 // TestClusterStatusIsTheRunbook runs the remedy of each state that needs no recovery.
 func TestClusterStatusIsTheRunbook(t *testing.T) {
-	c := formEdgeCluster(t, func(*clusterMachine) {})
+	c := formEdgeCluster(t)
 	first := c.nodes[0]
 	must.Succeed(t, contains(first.run(patronictl+"show-config"), "synchronous_mode_strict: true"))
 	awaitRedundancy(first)
@@ -234,7 +233,7 @@ func (c *edgeCluster) cloneOntoSmallDisk(t *testing.T) {
 
 // TestClusterStatusNamesTheRecovery runs the remedy of each state that needs one.
 func TestClusterStatusNamesTheRecovery(t *testing.T) {
-	c := formEdgeCluster(t, func(*clusterMachine) {})
+	c := formEdgeCluster(t)
 	awaitRedundancy(c.nodes[0])
 	c.closeRoom(c.nodes[0])
 	primary, survivor, other := c.listRoles()
@@ -263,12 +262,9 @@ func TestClusterStatusNamesTheRecovery(t *testing.T) {
 	c.expectClosedRooms()
 }
 
-// TestUpgradeTurnsStrictModeOn forms a cluster with the program of 1.2.0, and then installs the package over it.
+// TestUpgradeTurnsStrictModeOn installs the package over a database with the settings of 1.2.0.
 func TestUpgradeTurnsStrictModeOn(t *testing.T) {
-	c := formEdgeCluster(t, func(m *clusterMachine) {
-		run(t, "cp", locateEdgeWithoutStrictMode(), m.shared+"/earlier")
-		m.run("install /mnt/test/earlier /usr/bin/sotto-edge")
-	})
+	c := formEdgeCluster(t)
 	awaitRedundancy(c.nodes[0])
 	const install, process = "dpkg --force-unsafe-io -i /mnt/test/*.deb", "systemctl show --property=MainPID sotto-patroni"
 	primary, synchronous, other := c.listRoles()
@@ -278,6 +274,7 @@ func TestUpgradeTurnsStrictModeOn(t *testing.T) {
 	// Without a standby, strict mode would stop all writes.
 	other.run("systemctl stop sotto-patroni")
 	synchronous.run("systemctl stop sotto-patroni")
+	primary.run(patronictl + "edit-config --force -s synchronous_mode_strict=null")
 	primary.await(psql + "'SHOW synchronous_standby_names' | grep -x ''")
 	for _, m := range c.nodes {
 		t.Log(m.run(install))

@@ -42,7 +42,7 @@ func (in *installation) extractData(t *testing.T, archive string) {
 
 func TestStartOnReleasedData(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"04c89282", "812db1cf"} { // the second needs many migrations
+	for _, release := range []string{"ce460697", "812db1cf"} { // the second needs many migrations
 		t.Run(full+" "+release, scenario{program: full, run: startAndStop, recover: checkServer, prepare: func(t *testing.T, in *installation) {
 			in.extractData(t, filepath.Join("../compat/testdata/releases", release, "data.tar.gz"))
 			must.Succeed(t, in.Configure(fmt.Sprintf("sip = {enabled = true, listen = %q, tls_listen = '', first_port = 0, last_port = 0}", lab.ReserveAddress(t))))

@@ -13,7 +13,7 @@ import { readReleased, serveReleasedClient } from '../../lab/released.mjs'
 import { needsCommit } from '../../lab/require.mjs'
 
 const releases = readdirSync(join(root, 'test/compat/testdata/releases'))
-const lastRelease = '04c89282'
+const lastRelease = 'ce460697'
 const timeout = 300_000
 
 // It has neither end-to-end encryption nor messaging. devicepolicy.test.mjs opens its browser profile.

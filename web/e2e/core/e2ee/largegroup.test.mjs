@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { chromium, link, pictures, root, Server, until } from '../../lab/index.ts'
 import { needsCommit } from '../../lab/require.mjs'
 
-const release = '04c89282'
+const release = 'ce460697'
 const size = Number(process.env.LARGE_GROUP ?? 40)
 const small = { width: 320, height: 180 }
 

@@ -9,7 +9,7 @@ import { json } from 'node:stream/consumers'
 import { root, until } from '../../lab/index.ts'
 import { readReleased } from '../../lab/released.mjs'
 
-export const release = '04c89282' // 1.2.0
+export const release = 'ce460697' // 1.3.0
 const site = 'http://localhost:5183'
 /** The line of the server's configuration that admits the pages. */
 export const embedders = `server.embedders = ["${site}"]`

@@ -10,7 +10,7 @@ import { startPulseAudio } from '../../lab/pulseaudio.mjs'
 import { serveReleasedClient } from '../../lab/released.mjs'
 import { needsCommit, needsTool, toolPath } from '../../lab/require.mjs'
 
-const release = '04c89282'
+const release = 'ce460697'
 const addCores = (page) => page.addInitScript(() => Object.defineProperty(navigator, 'hardwareConcurrency', { value: 4 }))
 const awaitMedia = (person) => until(`${person.name} is connected`, async () => (await person.state()).media === 'connected')
 

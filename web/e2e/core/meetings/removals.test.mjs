@@ -95,7 +95,7 @@ for (const [action, title] of Object.entries(titles)) {
     })
   }
 
-  for (const release of ['this version', '04c89282']) {
+  for (const release of ['this version', 'ce460697']) {
     const current = release === 'this version'
     test(`the SDK of ${release} is ${action} while offline`, { timeout, skip: !current && needsCommit(release) }, async (t) => {
       const meeting = await openMeeting(t)
