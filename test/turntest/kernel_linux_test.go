@@ -96,6 +96,23 @@ func TestPortRedirect(t *testing.T) {
 	l.exchangeUntil(l.bindChannel("udp", server, 5001), relayedInKernel)
 }
 
+// The policy has no security association, so no packet may reach the peer.
+func TestIPsecPolicyStopsChannels(t *testing.T) {
+	r := newTopology(t).operate("sotto-turn serve --admin", openConfig+inKernel)
+	running := r.bindChannel("udp", server, 5000)
+	r.exchangeUntil(running, relayedInKernel)
+	r.server.IP("xfrm policy add src " + serverIP + " dst " + peerIP + " dir out tmpl proto esp mode transport")
+	calls := []boundChannel{running, r.bindChannel("udp", server, 5001)}
+	r.awaitPage("/metrics", 200, "\nsotto_turn_kernel_stranded 2\n")
+	for _, c := range calls {
+		c.SendOnChannel(0x4000, "in the clear")
+		expectSilence(t, c.peer)
+	}
+	r.server.IP("xfrm policy flush")
+	r.awaitPage("/metrics", 200, "\nsotto_turn_kernel_stranded 0\n")
+	running.exchange("after")
+}
+
 func TestPortRedirectOverIPv6(t *testing.T) {
 	suite.Require(t, suite.TURN)
 	l := newTopology(t)
