@@ -20,6 +20,7 @@ const (
 	reasonWrongPassword = "wrong password or shared secret"
 	reasonSourceDenied  = "client is in deny_sources"
 	reasonDraining      = "the server is draining"
+	reasonUserQuota     = "user has reached user_allocations; raise it if clients share a user name"
 	reasonRequestRate   = "too many requests"
 	reasonConnections   = "too many connections"
 	reasonHandshake     = "handshake failed"
@@ -125,6 +126,8 @@ func (s *Server) logErrorResponse(r *request, code int) {
 	}
 	line := refusal{reason: strings.ToLower(reasons[code]), realm: r.realm.name, user: r.user}
 	switch {
+	case code == codeQuotaReached && s.table.isUserFull(r.realm, r.user):
+		line.reason = reasonUserQuota
 	case code == codeInsufficient && r.method == methodAllocate && s.IsDraining():
 		line.reason = reasonDraining
 	case code == codeInsufficient && r.method == methodAllocate:

@@ -73,6 +73,14 @@ func (t *table) isFull(limit int) bool {
 	return t.inUse >= limit
 }
 
+// isUserFull reports whether a user has all the allocations that one user may have.
+func (t *table) isUserFull(r *realm, name string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	u := t.users[r.id(name)]
+	return u != nil && u.allocations >= r.getLimits().UserAllocations
+}
+
 func (t *table) isWithinQuotas(r *realm, u *user, limit int) bool {
 	return t.inUse < limit && r.allocations < r.getLimits().Allocations && (u == nil || u.allocations < r.getLimits().UserAllocations)
 }

@@ -34,7 +34,7 @@ func TestRefusalsAreLogged(t *testing.T) {
 	c.Expect(403, stun.MethodChannelBind, Channel(0x4000), Peer(netip.MustParseAddrPort("198.19.7.7:5000")))
 	expectLine("peer is in deny_peers", "ann peer=198.19.7.7:5000")
 	l.dial("udp", server, "ann").Expect(486, stun.MethodAllocate, UDP)
-	expectLine("allocation quota reached", "ann")
+	expectLine("user has reached user_allocations; raise it if clients share a user name", "ann")
 	l.dial("udp", server, "cy").Expect(508, stun.MethodAllocate, UDP)
 	expectLine("no relay port", "cy")
 	if n := strings.Count(l.log(), "TURN request refused"); n > 25 {
