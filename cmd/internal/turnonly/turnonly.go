@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/sotto-edge/sotto/cmd/internal/daemon"
@@ -113,6 +114,7 @@ func (p *turnProcess) start(public *hostaddr.Public, withAdmin bool) error {
 	p.group.Go("fault monitor", p.health.Run)
 	p.group.Go("certificate", p.cert.Watch)
 	p.group.Go("reload", run.OnHangup(p.reload))
+	p.group.Go("drain", run.OnSignal(syscall.SIGUSR1, func() { p.relay.SetDraining(true) })) // as in coturn
 	if withAdmin {
 		return p.startAdmin(metrics)
 	}

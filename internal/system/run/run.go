@@ -135,17 +135,19 @@ func UntilSignal(ctx context.Context) (context.Context, context.CancelFunc) {
 	return ctx, stop
 }
 
-// OnHangup returns a function for Group.Go that calls f for each SIGHUP.
-// Signals count from the call of OnHangup on, not from the start of the
-// goroutine.
-func OnHangup(f func()) func(context.Context) error {
-	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP)
+// OnHangup is OnSignal for SIGHUP.
+func OnHangup(f func()) func(context.Context) error { return OnSignal(syscall.SIGHUP, f) }
+
+// OnSignal returns a function for Group.Go that calls f each time the process receives a signal.
+// Signals count from the call of OnSignal on, not from the start of the goroutine.
+func OnSignal(s os.Signal, f func()) func(context.Context) error {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, s)
 	return func(ctx context.Context) error {
-		defer signal.Stop(hangups)
+		defer signal.Stop(signals)
 		for {
 			select {
-			case <-hangups:
+			case <-signals:
 				f()
 			case <-ctx.Done():
 				return nil
