@@ -19,6 +19,8 @@ type GuardConfig struct {
 	Rate, Burst int
 	// Allow are networks that may send as much as they like, Deny those that may send nothing. The longer prefix counts.
 	Allow, Deny []netip.Prefix
+	// ClassicSTUN lets the Binding requests of RFC 3489 count as STUN, except on the media port.
+	ClassicSTUN bool
 }
 
 // mediaShare is how many packets of strangers at the media port count as one: a whole company behind one address may join at once.
@@ -52,7 +54,7 @@ func NewGuard(cfg GuardConfig) (*Guard, error) {
 		spec.Maps[name].MaxEntries = uint32(most)
 	}
 	g := &Guard{packet: time.Second / time.Duration(cfg.Rate), links: map[int]tc.Attachment{}, networks: map[guardNetwork]uint8{}}
-	if err := spec.Variables["burst_time"].Set(uint64(g.packet) * uint64(cfg.Burst-1)); err != nil {
+	if err := errors.Join(spec.Variables["burst_time"].Set(uint64(g.packet)*uint64(cfg.Burst-1)), spec.Variables["classic_stun"].Set(cfg.ClassicSTUN)); err != nil {
 		return nil, fmt.Errorf("bpf: configure packet filter: %w", err)
 	}
 	if err := spec.LoadAndAssign(&g.objects, nil); err != nil {

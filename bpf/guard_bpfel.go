@@ -70,6 +70,7 @@ const (
 	guardMapSources       = "sources"
 	guardProgGuardTcx     = "guard_tcx"
 	guardVarBurstTime     = "burst_time"
+	guardVarClassicStun   = "classic_stun"
 	guardVarUnusedVerdict = "unused_verdict"
 )
 
@@ -134,6 +135,7 @@ type guardMapSpecs struct {
 // It can be passed ebpf.CollectionSpec.Assign.
 type guardVariableSpecs struct {
 	BurstTime     *ebpf.VariableSpec `ebpf:"burst_time"`
+	ClassicStun   *ebpf.VariableSpec `ebpf:"classic_stun"`
 	UnusedVerdict *ebpf.VariableSpec `ebpf:"unused_verdict"`
 }
 
@@ -179,6 +181,7 @@ func (m *guardMaps) Close() error {
 // It can be passed to loadGuardObjects or ebpf.CollectionSpec.LoadAndAssign.
 type guardVariables struct {
 	BurstTime     *ebpf.Variable `ebpf:"burst_time"`
+	ClassicStun   *ebpf.Variable `ebpf:"classic_stun"`
 	UnusedVerdict *ebpf.Variable `ebpf:"unused_verdict"`
 }
 

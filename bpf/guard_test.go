@@ -86,6 +86,23 @@ func binding(attributes int) []byte {
 	return append(b, make([]byte, attributes)...)
 }
 
+func TestGuardPassesClassicSTUNWhereEnabled(t *testing.T) {
+	guarding(t, 1, 1) // skips without eBPF
+	g, err := NewGuard(GuardConfig{Ports: 2, Sessions: 1, Sources: 16, Rate: 1, Burst: 2, ClassicSTUN: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer g.Close()
+	media := netip.AddrPortFrom(flow4[1].Addr(), 8443)
+	if err := errors.Join(g.Watch(flow4[1], false), g.Watch(media, true)); err != nil {
+		t.Fatal(err)
+	}
+	const request, allocate = "\x00\x01\x00\x00a transaction ID", "\x00\x03\x00\x00a transaction ID"
+	meets(t, g, datagram{flow4[0], flow4[1], []byte(request), 64, false}.frame(), "stranger")
+	meets(t, g, datagram{flow4[0], flow4[1], []byte(allocate), 64, false}.frame(), "malformed")
+	meets(t, g, datagram{flow4[0], media, []byte(request), 64, false}.frame(), "malformed")
+}
+
 func TestGuardVerdicts(t *testing.T) {
 	g := guarding(t, 1, 1000)
 	edit := func(b []byte, at int, with byte) []byte {

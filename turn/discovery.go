@@ -57,8 +57,8 @@ func (t *topology) findOtherAddress(from source) (netip.AddrPort, bool) {
 }
 
 // answerBinding returns the response to a Binding request (RFC 8489 §6.3.1), or nil if it has sent
-// the response from another socket or to another port (RFC 5780 §6.1).
-func (t *topology) answerBinding(m *stun.Message, raw []byte, from source) []byte {
+// the response from another socket or to another port (RFC 5780 §6.1). isClassic is Config.ClassicSTUN.
+func (t *topology) answerBinding(m *stun.Message, raw []byte, from source, isClassic bool) []byte {
 	finish := func(response message) []byte {
 		if m.HasFingerprint() {
 			return response.fingerprint()
@@ -77,6 +77,9 @@ func (t *topology) answerBinding(m *stun.Message, raw []byte, from source) []byt
 		return finish(refuse(codeUnknownAttribute).add(stun.AttrUnknownAttributes, unknown))
 	}
 	response := newMessage(stun.NewType(stun.MethodBinding, stun.ClassSuccess), m.Tx).addXORAddress(stun.AttrXORMappedAddress, from.client)
+	if discovers || isClassic {
+		response = response.add(stun.AttrMappedAddress, plainAddress(from.client))
+	}
 	if !discovers {
 		return finish(response)
 	}
@@ -87,23 +90,28 @@ func (t *topology) answerBinding(m *stun.Message, raw []byte, from source) []byt
 	if changes && len(change) != 4 || redirected && (padded || len(port) < 2 || binary.BigEndian.Uint16(port) == 0) {
 		return finish(refuse(codeBadRequest))
 	}
-	origin, to := from.server, from.client
-	if changes && change[3]&changeIP != 0 {
-		origin = netip.AddrPortFrom(other.Addr(), origin.Port())
-	}
-	if changes && change[3]&changePort != 0 {
-		origin = netip.AddrPortFrom(origin.Addr(), other.Port())
-	}
+	origin, to := selectOrigin(from.server, other, change), from.client
 	if redirected {
 		to = netip.AddrPortFrom(to.Addr(), binary.BigEndian.Uint16(port))
 	}
-	response = response.add(stun.AttrMappedAddress, plainAddress(from.client)).
-		add(attrResponseOrigin, plainAddress(origin)).add(attrOtherAddress, plainAddress(other))
+	response = response.add(attrResponseOrigin, plainAddress(origin)).add(attrOtherAddress, plainAddress(other))
 	if padded { // no longer than the request's, so that it amplifies nothing
 		response = response.add(attrPadding, make([]byte, min(len(padding), maxPadding)))
 	}
 	t.sockets[origin].deliver(finish(response), udp.Path{Remote: to, Local: origin.Addr()})
 	return nil
+}
+
+// selectOrigin returns the address to respond from. change is the value of CHANGE-REQUEST, or empty.
+func selectOrigin(called, other netip.AddrPort, change []byte) netip.AddrPort {
+	addr, port := called.Addr(), called.Port()
+	if len(change) == 4 && change[3]&changeIP != 0 {
+		addr = other.Addr()
+	}
+	if len(change) == 4 && change[3]&changePort != 0 {
+		port = other.Port()
+	}
+	return netip.AddrPortFrom(addr, port)
 }
 
 // maxPadding keeps a padded response within one UDP datagram.

@@ -44,6 +44,10 @@ func (s *Server) receive(b []byte, from *source) []byte {
 		s.relayChannelData(b, from)
 		return nil
 	}
+	if s.cfg.ClassicSTUN && from.transport == UDP && isClassicBinding(b) {
+		s.serveClassicBinding(b, from)
+		return nil
+	}
 	var m stun.Message
 	switch err := m.Parse(b); {
 	case err == nil && m.Type.Class() == stun.ClassIndication:
@@ -62,27 +66,17 @@ func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte 
 		return nil
 	}
 	held := s.table.get(from.fiveTuple)
-	if held == nil && s.isDenied(from) {
-		s.counters.denied.Add(1)
-		s.refusals.record(from, refusal{reason: reasonSourceDenied})
-		return nil
-	}
 	nonce := invalidNonce
 	if held == nil && !from.stream { // the budgets of others do not depend on it
 		nonce = s.classifyNonce(m, raw, *from)
 	}
-	if !s.limiter.admit(m, *from, held, nonce) {
-		s.counters.rateLimited.Add(1)
-		s.refusals.record(from, refusal{reason: reasonRequestRate})
-		if st, ok := from.port.(*stream); ok && from.stream {
-			_ = st.Conn.Close() // so that the client stops waiting for the response
-		}
+	if !s.admitRequest(m, from, held, nonce) {
 		return nil
 	}
 	switch m.Type.Method() {
 	case stun.MethodBinding:
 		s.counters.bindings.Add(1)
-		return s.network.topology.Load().answerBinding(m, raw, *from)
+		return s.network.topology.Load().answerBinding(m, raw, *from, s.cfg.ClassicSTUN)
 	case methodAllocate, methodRefresh, methodCreatePermission, methodChannelBind, methodConnect, methodConnectionBind:
 	default:
 		s.counters.malformed.Add(1)
@@ -116,6 +110,24 @@ func (s *Server) serveRequest(m *stun.Message, raw []byte, from *source) []byte 
 		return nil
 	}
 	return out
+}
+
+// admitRequest applies the rules for sources and the rate limits, and counts and logs a refusal.
+func (s *Server) admitRequest(m *stun.Message, from *source, held *allocation, nonce nonceKind) bool {
+	if held == nil && s.isDenied(from) {
+		s.counters.denied.Add(1)
+		s.refusals.record(from, refusal{reason: reasonSourceDenied})
+		return false
+	}
+	if !s.limiter.admit(m, *from, held, nonce) {
+		s.counters.rateLimited.Add(1)
+		s.refusals.record(from, refusal{reason: reasonRequestRate})
+		if st, ok := from.port.(*stream); ok && from.stream {
+			_ = st.Conn.Close() // so that the client stops waiting for the response
+		}
+		return false
+	}
+	return true
 }
 
 // relaySendIndication sends the payload to its peer (RFC 8656 §11.2). It drops other indications, and

@@ -131,6 +131,8 @@ type Config struct {
 	DefaultFamily Family
 	// DisableTCPRelay refuses TCP allocations (RFC 6062) with 442.
 	DisableTCPRelay bool
+	// ClassicSTUN answers the Binding requests of RFC 3489 over UDP, and adds MAPPED-ADDRESS to all other Binding responses.
+	ClassicSTUN bool
 	// FirstPort and LastPort bound the ports of relayed addresses [49152, 65535] (RFC 8656 §7.2).
 	FirstPort, LastPort uint16
 	// ListenPeers opens the UDP socket of a relayed address; nil: the system's. A data plane that reads them itself gives its own.

@@ -66,6 +66,9 @@ struct network {
 /* How much a stranger may be ahead of his time, in nanoseconds. */
 volatile const __u64 burst_time = 1;
 
+/* Whether Binding requests of RFC 3489, which have no magic cookie, count as STUN. */
+volatile const __u8 classic_stun = 0;
+
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(max_entries, 1);
@@ -181,7 +184,7 @@ static __always_inline enum verdict dig(struct __sk_buff *skb, struct packet *p)
 }
 
 /* MALFORMED unless it is a STUN message as long as it says (RFC 8489 §5). */
-static __always_inline enum guard_verdict shape(struct __sk_buff *skb, const struct packet *p)
+static __always_inline enum guard_verdict shape(struct __sk_buff *skb, const struct packet *p, int media)
 {
 	__u32 len = skb->gso_size ? skb->gso_size : p->len - sizeof(struct udphdr);
 	__u16 type = bpf_ntohs(p->word[0]), said = bpf_ntohs(p->word[1]);
@@ -191,6 +194,8 @@ static __always_inline enum guard_verdict shape(struct __sk_buff *skb, const str
 		return STRAY;
 	if (type >> 14 || len < STUN_HEADER || said & 3 || said + STUN_HEADER != len)
 		return MALFORMED;
+	if (classic_stun && !media && p->word[0] == BINDING)
+		return STRANGER;
 	if (bpf_skb_load_bytes(skb, LOOKED_AT(p->l3), &cookie, sizeof(cookie)) || cookie != STUN_COOKIE)
 		return MALFORMED;
 	return STRANGER;
@@ -272,7 +277,7 @@ int guard_tcx(struct __sk_buff *skb)
 	/* Whoever is to be in a meeting begins with a Binding request. */
 	if (list && *list == DENY && !(at->media && p.word[0] == BINDING))
 		return end(skb, DENIED);
-	v = shape(skb, &p);
+	v = shape(skb, &p, at->media);
 	if (v != STRANGER)
 		return end(skb, v);
 	if (list && *list == ALLOW)

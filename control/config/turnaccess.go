@@ -15,6 +15,7 @@ type TURNAccess struct {
 	DisableTransports  []string `toml:"disable_transports" doc:"Transports that clients may not use, out of \"udp\", \"tcp\", \"tls\" and \"dtls\". Their ports are not opened. Traffic to peers is not affected."`
 	DetectTLS          bool     `toml:"detect_tls" doc:"Accept both plain TCP and TLS on every TCP port of TURN, as coturn does, so that one port can serve turn: and turns: URLs."`
 	DisableTCPRelay    bool     `toml:"disable_tcp_relay" doc:"Refuse TCP allocations (RFC 6062), with which clients open TCP connections to peers. WebRTC does not use them. Clients can still connect over TCP."`
+	ClassicSTUN        bool     `toml:"classic_stun" doc:"Answer classic STUN (RFC 3489), which some old telephones use, on the UDP ports of listen and additional_listen. Other Binding responses then have MAPPED-ADDRESS too."`
 }
 
 // PeerAllocations is the entry of turn.allow_peers that lets clients reach each other at a denied address.

@@ -139,7 +139,7 @@ func (e *engine) openFilter(cfg config.Config, ports []netip.AddrPort, shared Me
 	clients := max(cfg.TURN.Allocations, 2*(cfg.TURN.LastPort-cfg.TURN.FirstPort+1))
 	c := bpf.GuardConfig{
 		Ports: len(ports) + len(local) + sparePorts, Sessions: clients + clients/8 + 1,
-		Sources: filterSources, Rate: filterRate, Burst: filterBurst,
+		Sources: filterSources, Rate: filterRate, Burst: filterBurst, ClassicSTUN: cfg.TURN.ClassicSTUN,
 		Allow: parsePrefixes(cfg.TURN.AllowSources), Deny: parsePrefixes(cfg.TURN.DenySources),
 	}
 	if shared != nil {

@@ -265,7 +265,7 @@ func (s *Server) newServerConfig() turn.Config {
 	return turn.Config{
 		Rules: s.rules, FirstPort: uint16(s.cfg.FirstPort), LastPort: uint16(s.cfg.LastPort), DefaultFamily: chooseDefaultFamily(s.cfg.DefaultAddressFamily),
 		Offloader: s.engine.offloader, ListenPeers: s.engine.listenPeers(), Log: s.log.With("for", "turn"),
-		DisableTCPRelay: s.cfg.DisableTCPRelay,
+		DisableTCPRelay: s.cfg.DisableTCPRelay, ClassicSTUN: s.cfg.ClassicSTUN,
 	}
 }
 
