@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/turnserver"
 	"github.com/sotto-edge/sotto/feature/turnserver/relaysetup"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
+	"github.com/sotto-edge/sotto/turn/coturn"
 )
 
 type setupCommand struct {
@@ -34,6 +35,8 @@ type setupStart struct {
 	MediaPorts []string          `placeholder:"PORTS" help:"UDP ports of media servers on this machine, such as 10000,20000-40000, or none (default: those of Janus and Jitsi Videobridge)."`
 	Set        map[string]string `mapsep:"none" placeholder:"KEY=VALUE" help:"Further configuration key, such as turn.tls_listen=:443. Repeat it for several."`
 
+	CoturnVersion coturn.Version `placeholder:"VERSION" help:"Version of coturn, such as 4.6.1, whose defaults apply to an import (default: that of the installed one)."`
+
 	FloatingAddress hostaddr.Floating `placeholder:"ADDRESS" help:"Spare address in this machine's subnet that a standby can take over. Behind a 1:1 NAT, write PUBLIC/LOCAL."`
 	NoKeepalived    bool              `help:"Leave moving the floating address to the cloud."`
 }
@@ -41,7 +44,7 @@ type setupStart struct {
 // Run sets the relay up.
 func (c setupStart) Run(env cli.Environment) error {
 	cfg := relaysetup.Config{
-		Host: c.Host, Application: c.For, Coturn: c.Coturn, Certificate: tlscert.Files{Cert: c.Cert, Key: c.Key},
+		Host: c.Host, Application: c.For, Coturn: c.Coturn, CoturnVersion: c.CoturnVersion, Certificate: tlscert.Files{Cert: c.Cert, Key: c.Key},
 		MediaPorts: c.MediaPorts, Set: c.Set, Stdout: env.Out, Stderr: env.Err,
 		Floating: c.FloatingAddress, NoKeepalived: c.NoKeepalived, CanStartEngine: canStartEngine,
 	}

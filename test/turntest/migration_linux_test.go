@@ -36,16 +36,20 @@ func (l *topology) startCommand(document string, args ...string) (reload func(do
 	}
 }
 
-// expectOpenPorts compares the server's listening ports, such as "udp 3478".
-func (l *topology) expectOpenPorts(want ...string) {
+// listOpenPorts returns the server's listening ports, such as "udp 3478", in order.
+func (l *topology) listOpenPorts() (open []string) {
 	l.t.Helper()
-	var open []string
 	for line := range strings.Lines(l.run(l.server, "ss", "-Hlntu")) {
 		f := strings.Fields(line)
 		open = append(open, f[0]+" "+f[4][strings.LastIndexByte(f[4], ':')+1:])
 	}
 	slices.Sort(open)
-	if open = slices.Compact(open); !slices.Equal(open, want) {
+	return slices.Compact(open)
+}
+
+func (l *topology) expectOpenPorts(want ...string) {
+	l.t.Helper()
+	if open := l.listOpenPorts(); !slices.Equal(open, want) {
 		l.t.Errorf("open ports %q, want %q", open, want)
 	}
 }
@@ -68,7 +72,7 @@ func TestImportedGuides(t *testing.T) {
 			l.run(l.server, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=turn.example.org",
 				"-out", dir+"/fullchain.pem", "-keyout", dir+"/privkey.pem")
 			input := strings.ReplaceAll(string(must.Get(os.ReadFile("../../turn/coturn/testdata/"+guide.name+".conf"))(t)), "/etc/turn", dir)
-			notes := l.run(l.server, lab.Binary(t), "config", "import", lab.WriteFile(l.t, "turnserver.conf", input), "-o", dir+"/sotto.toml")
+			notes := l.run(l.server, lab.Binary(t), "config", "import", lab.WriteFile(l.t, "turnserver.conf", input), "--coturn-version", "4.6.1", "-o", dir+"/sotto.toml")
 			if !strings.Contains(notes, "no-multicast-peers: not needed") || strings.Contains(notes, Secret) {
 				t.Errorf("notes:\n%s", notes)
 			}

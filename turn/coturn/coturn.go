@@ -2,6 +2,7 @@
 //
 // Call [Convert]. It guarantees that:
 //   - every option is either carried over or named in a [Note];
+//   - each port that only one of the two servers opens is named in a [Note];
 //   - notes and errors never repeat a password or a secret;
 //   - it reads no other file and resolves no host name.
 package coturn
@@ -24,10 +25,24 @@ const (
 	NotCarriedOver Kind = "not carried over"
 	Differs        Kind = "differs"
 	NotNeeded      Kind = "not needed"
+	Assumed        Kind = "assumed" // the outcome depends on coturn's version
+	PortOpens      Kind = "port opens"
+	PortCloses     Kind = "port closes"
 )
 
 // OwnPeers is the Option of the note that asks for the media ports.
 const OwnPeers = "peers on this machine"
+
+// VersionOption is the Option of the note that says whose defaults apply.
+const VersionOption = "version"
+
+// Options is what the file does not say.
+type Options struct {
+	// MediaPorts are the UDP ports or ranges of media servers on the relay's machine, or "none".
+	MediaPorts []string
+	// Version is that of the coturn that ran with the file.
+	Version Version
+}
 
 // Note describes an option that has no exact equivalent.
 type Note struct {
@@ -60,8 +75,7 @@ const (
 )
 
 // Convert converts a file. name is used in errors, which have one line for each invalid value.
-// mediaPorts are the UDP ports or ranges of media servers on the relay's machine, or "none".
-func Convert(name string, file []byte, mediaPorts ...string) (Result, error) {
+func Convert(name string, file []byte, opts Options) (Result, error) {
 	options, err := parse(file)
 	if err == nil && len(options) > maxOptions {
 		err = fmt.Errorf("the file has more than %d options", maxOptions)
@@ -72,7 +86,10 @@ func Convert(name string, file []byte, mediaPorts ...string) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("%s: %w", name, err)
 	}
-	s := &settings{numbers: map[string]int{}, flags: map[string]bool{}, texts: map[string]string{}, lines: map[string]int{}, mediaPorts: mediaPorts}
+	s := &settings{
+		numbers: map[string]int{}, flags: map[string]bool{}, texts: map[string]string{}, lines: map[string]int{}, omitted: map[string]option{},
+		mediaPorts: opts.MediaPorts, version: opts.Version,
+	}
 	var errs []error
 	for _, o := range options {
 		if err := s.read(o); err != nil {
@@ -107,7 +124,9 @@ type settings struct {
 	numbers map[string]int
 	flags   map[string]bool
 	texts   map[string]string
-	lines   map[string]int // the last line of each option
+	lines   map[string]int    // the last line of each option
+	omitted map[string]option // the options that are not carried over
+	version Version
 
 	listen, relay, private []netip.Addr // private: the local halves of external-ip
 	public                 []string
@@ -117,6 +136,11 @@ type settings struct {
 	users                  []option
 	secrets                []string
 	mediaPorts             []string
+	hasUnpairedExternal    bool // an external-ip has no private half
+
+	// What has been decided or written for Sotto.
+	answersClassicSTUN bool
+	listeners          struct{ plain, secure, disabled []string }
 
 	notes, files []Note
 }

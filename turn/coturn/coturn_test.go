@@ -17,7 +17,7 @@ const secret = "a-secret-for-this-case-only"
 
 func convert(t *testing.T, text string) (config.Config, string) {
 	t.Helper()
-	result, err := Convert("in", []byte(text))
+	result, err := Convert("in", []byte(text), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,13 +81,17 @@ func TestOptions(t *testing.T) {
 		show       func(config.Config) any
 		want, note string
 	}{
-		{"no-udp\nno-tcp=off\ntls-listening-port=443", listeners, "[:3478 []  [udp] false]", "in:3: tls-listening-port: not needed"},
+		{"no-udp\nno-tcp=off\ntls-listening-port=443", listeners, "[:3478 []  [udp dtls] false]", "in:3: tls-listening-port: not needed"},
 		{tls + "no-tcp\nno-dtls", listeners, "[:3478 [] :5349 [tcp dtls] false]", ""},
-		{tls + "listening-port=443\ntls-listening-port=443", listeners, "[:443 []  [dtls] true]", "DTLS is off"},
-		{"listening-ip=198.18.0.2\nlistening-ip=0.0.0.0\nlistening-ip=2001:db8::2", listeners, "[0.0.0.0:3478 [[2001:db8::2]:3478]  [] false]", ""},
+		{tls + "dtls\nlistening-port=443\ntls-listening-port=443", listeners, "[:443 []  [dtls] true]", "DTLS is off"},
+		{"listening-ip=198.18.0.2\nlistening-ip=0.0.0.0\nlistening-ip=2001:db8::2", listeners, "[0.0.0.0:3478 [[2001:db8::2]:3478]  [dtls] false]", ""},
 		{"external-ip=198.19.0.9/10.0.0.5\nexternal-ip=198.19.0.10/10.0.0.6", addresses, "[[198.19.0.9] [10.0.0.5]]", "in:2: external-ip: not carried over"},
 		{"external-ip=198.19.0.9/10.0.0.5", addresses, "[[198.19.0.9] [10.0.0.5]]", "in:1: external-ip: differs: Sotto relays only from 10.0.0.5"},
 		{"external-ip=turn.example.org\nlistening-ip=127.0.0.1\nlistening-ip=10.0.0.5", addresses, "[[turn.example.org] [10.0.0.5]]", ""},
+		{readGuide(t, "two-listening-addresses"), addresses, "[[] [198.19.0.2 198.18.0.2]]", "the address that it calls"},
+		{"relay-ip=10.0.0.5\nrelay-ip=198.18.0.2\nlistening-ip=198.18.0.3", addresses, "[[] [198.18.0.2 10.0.0.5]]", "in:2: relay-ip: differs"},
+		{"listening-ip=198.19.0.2\nlistening-ip=198.18.0.2\nexternal-ip=198.18.0.2", addresses, "[[198.18.0.2] [198.18.0.2]]", "does not relay from 198.19.0.2"},
+		{"ebpf-filter\nno-even-port", addresses, "[[] []]", "in:1: ebpf-filter: differs: turn.guard"},
 		{"user=ann:old\nuser ann: p\"w\\=#", credentials, `[[ann:p"w\=#] []]`, ""},
 		{"user=ann:pw\nstatic-auth-secret=\"" + secret + "\"", credentials, "[[] [" + secret + "]]", "in:1: user: not carried over"},
 		{"static-auth-secret=" + secret + " # mine", credentials, "[[] [" + secret + " # mine]]", "part of the value"},
@@ -105,7 +109,7 @@ func TestOptions(t *testing.T) {
 		{"denied-peer-ip=8000::-::", peers, "[[] [8000::/1]]", "in:1: denied-peer-ip: differs: coturn up to 4.19 reads"},
 		{"denied-peer-ip=0.0.0.0-0.255.255.255", peers, "[[] [0.0.0.0/8]]", ""},
 		{"allowed-peer-ip=0.0.0.0", peers, "[[0.0.0.0/32] []]", "in:1: allowed-peer-ip: differs: coturn up to 4.19 reads"},
-		{"listening-ip=0.0.0.0", listeners, "[0.0.0.0:3478 []  [] false]", "in:1: listening-ip: differs: Sotto listens on the IPv6 addresses too"},
+		{"listening-ip=0.0.0.0", listeners, "[0.0.0.0:3478 []  [dtls] false]", "in:1: listening-ip: differs: Sotto listens on the IPv6 addresses too"},
 		{"allowed-peer-ip=127.0.0.1\nallowed-peer-ip=::1", peers, "[[] []]", "in:2: allowed-peer-ip: differs: loopback"},
 		{"allowed-peer-ip=0.0.0.0-255.255.255.255", peers, "[[0.0.0.0/0] [127.0.0.0/8]]", "allow-loopback-peers"},
 		{"external-ip=198.19.0.9/10.0.0.5\ndenied-peer-ip=10.0.0.0/8", peers, "[[] [10.0.0.0/8]]", "pass its UDP ports as --media-ports"},
@@ -128,12 +132,12 @@ func TestEncodingsAndLayouts(t *testing.T) {
 	for _, u := range utf16.Encode([]rune(text)) {
 		wide = append(wide, byte(u), byte(u>>8))
 	}
-	want, _ := Convert("in", []byte(text))
+	want, _ := Convert("in", []byte(text), Options{})
 	for i, variant := range []string{
 		"\uFEFF" + text, string(wide), "# caf\xe9\n" + text, strings.TrimSpace(text), strings.ReplaceAll(text, "=", " = "),
 		strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r"), strings.ReplaceAll(text, "\n", " \t\n\n  "),
 	} {
-		if got, err := Convert("in", []byte(variant)); err != nil || got.TOML != want.TOML {
+		if got, err := Convert("in", []byte(variant), Options{}); err != nil || got.TOML != want.TOML {
 			t.Errorf("variant %d: %v\n%s", i, err, got.TOML)
 		}
 	}
@@ -153,7 +157,7 @@ func TestErrors(t *testing.T) {
 		"user=" + secret:                        "want name:password",
 		"static-auth-secret=" + secret + "\xff": "not UTF-8",
 	} {
-		if _, err := Convert("in", []byte(in)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret) {
+		if _, err := Convert("in", []byte(in), Options{}); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret) {
 			t.Errorf("%.40q: %v, want %q", in, err, want)
 		}
 	}
@@ -166,7 +170,7 @@ func FuzzConvert(f *testing.F) {
 	}
 	f.Add("user=a:b\nexternal-ip=198.19.0.9/10.0.0.5\naux-server=[::1]:80\nalternate-server=198.19.0.8\nmax-bps=9\nno-udp\nallow-loopback-peers")
 	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := Convert("in", []byte(text)); err == nil {
+		if _, err := Convert("in", []byte(text), Options{}); err == nil {
 			convert(t, text)
 		}
 	})

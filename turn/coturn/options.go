@@ -19,6 +19,7 @@ var readers = map[string]func(*settings, option) error{
 	"no-udp": readFlag, "no-tcp": readFlag, "no-tls": readFlag, "no-dtls": readFlag, "dtls": readFlag, "no-tcp-relay": readFlag,
 	"use-auth-secret": readFlag, "lt-cred-mech": readFlag, "allow-loopback-peers": readFlag, "keep-address-family": readFlag,
 	"verbose": readFlag, "Verbose": readFlag,
+	"stun-backward-compatibility": readFlag, "no-stun-backward-compatibility": readFlag, "rfc3489-compatibility": readFlag,
 
 	"realm": readRealm, "cert": readText, "pkey": readText, "user": readUser, "static-auth-secret": readSecret,
 	"listening-ip": readListenAddress, "relay-ip": readRelayAddress, "external-ip": readExternalAddress,
@@ -38,7 +39,7 @@ var omissions = []struct {
 	{NotNeeded, "no-sslv2 no-sslv3 no-tlsv1 no-tlsv1_1", "versions before TLS 1.2 are never accepted"},
 	{NotNeeded, "dh-file dh566 dh1066 dh2066", "key exchange needs no Diffie-Hellman parameters"},
 	{
-		NotNeeded, "no-cli no-software-attribute prod no-rfc5780 no-stun-backward-compatibility response-origin-only-with-rfc5780 " +
+		NotNeeded, "no-cli no-software-attribute prod no-http no-rfc5780 response-origin-only-with-rfc5780 " +
 			"no-auth-pings no-dynamic-ip-list no-dynamic-realms rfc5766-channel-numbers drop-invalid-packets unauthorized-ratelimit",
 		"this is the default",
 	},
@@ -46,6 +47,23 @@ var omissions = []struct {
 		NotNeeded, "relay-threads cpus sock-buf-size ne udp-recvmmsg udp-gso udp-self-balance",
 		"threads, buffers and batching are set up automatically",
 	},
+	{NotNeeded, "version secret-ts-exp-time", "it has no effect in this file"},
+	{
+		NotNeeded, "udp-pending-session-limit udp-pending-session-per-source",
+		"a UDP client has no session before it authenticates, and its requests are limited by source",
+	},
+	{Differs, "ebpf-filter", "turn.guard is the equivalent; it is on by default, has no mode that only observes, and needs a kernel engine in turn.engine"},
+	{NotCarriedOver, "ebpf-deny-source-port", "turn.guard and turn.deny_sources filter by address; drop source ports in the firewall"},
+	{NotCarriedOver, "unauthorized-ratelimit-rps", "the limit is 20 requests a second for each source, except those in turn.allow_sources"},
+	{NotCarriedOver, "no-even-port", "EVEN-PORT is always accepted, and a reserved port counts toward turn.allocations"},
+	{NotCarriedOver, "udp-to-tcp-write-limit", "the queue of each TCP or TLS client is bounded, but its size cannot be configured"},
+	{NotCarriedOver, "dtls-half-open-timeout", "the timeout of handshakes cannot be configured"},
+	{
+		NotCarriedOver, "multiplex-peer multiplex-peer-port multiplex-peer-max-peers",
+		"allocations never share a port; turn.first_port and turn.last_port set their range",
+	},
+	{NotCarriedOver, "drain-min-allocations", "SIGUSR1 drains the relay but never stops it; run `sotto ctl turn drain --wait`, and then stop it"},
+	{NotCarriedOver, "acme-redirect", `the TURN ports do not answer HTTP; with acme.mode = "on", the relay gets its own certificate`},
 	{
 		NotCarriedOver, "syslog syslog-facility log-file no-stdout-log simple-log new-log-timestamp new-log-timestamp-format log-binding " +
 			"log-min-level drop-invalid-packets-log udp-recvmmsg-log udp-sendmmsg-log",
@@ -68,7 +86,7 @@ var omissions = []struct {
 	{NotCarriedOver, "CA-file", "client certificates are not verified"},
 	{NotCarriedOver, "pkey-pwd", "decrypt the private key, for example with `openssl pkey`"},
 	{NotCarriedOver, "no-auth", "every allocation needs credentials"},
-	{NotCarriedOver, "oauth server-name", "third-party authorization (RFC 7635) is not supported"},
+	{NotCarriedOver, "oauth oauth-legacy-mac-key server-name", "third-party authorization (RFC 7635) is not supported"},
 	{NotCarriedOver, "rest-api-separator", "time-limited user names must use a colon"},
 	{NotCarriedOver, "secure-stun no-stun", "Binding requests are always answered, without authentication"},
 	{NotCarriedOver, "stun-only no-udp-relay", "every client with credentials can relay UDP"},
@@ -78,12 +96,10 @@ var omissions = []struct {
 	{NotCarriedOver, "rfc5780 alt-listening-port alt-tls-listening-port", "for NAT behavior discovery (RFC 5780), set turn.nat_discovery_port"},
 	{NotCarriedOver, "tcp-proxy-port", "add the port to turn.additional_listen and the proxy's address to turn.trusted_proxies"},
 	{NotCarriedOver, "tcp-alternate-server udp-alternate-server", "turn.alternate_servers applies to both UDP and TCP"},
-	{
-		NotCarriedOver, "check-origin-consistency acme-redirect software-attribute stun-backward-compatibility rfc3489-compatibility sctp " +
-			"respond-http-unsupported include-reason-string multiplex-peer multiplex-peer-port multiplex-peer-max-peers " +
-			"drain-min-allocations unauthorized-ratelimit-rps",
-		"Sotto has no equivalent",
-	},
+	{NotCarriedOver, "check-origin-consistency", "ORIGIN only selects a realm; see serves in turn.realms"},
+	{NotCarriedOver, "software-attribute include-reason-string", "responses name neither the software nor details of an error; the log has the reason of each refusal"},
+	{NotCarriedOver, "respond-http-unsupported", "the TURN ports do not answer HTTP; `sotto turn --admin` serves /readyz on server.admin_listen"},
+	{NotCarriedOver, "sctp", "clients connect over UDP, TCP, TLS or DTLS"},
 }
 
 // explainOmission returns why an option is not carried over, if coturn has it.
@@ -114,7 +130,9 @@ func (s *settings) read(o option) error {
 		return reader(s, o)
 	}
 	kind, reason, known := explainOmission(o.name)
-	if !known {
+	if known {
+		s.omitted[o.name] = o
+	} else {
 		kind, reason = NotCarriedOver, "unknown option"
 		if meant := strings.ToLower(strings.ReplaceAll(strings.TrimLeft(o.name, "-"), "_", "-")); isKnown(option{name: meant}) {
 			reason = "coturn ignores this spelling of " + meant
@@ -197,8 +215,6 @@ func readRelayAddress(s *settings, o option) error {
 	case err != nil || slices.Contains(s.relay, a):
 	case a.IsUnspecified() || a.IsMulticast():
 		s.note(o.name, NotNeeded, "Sotto chooses an address by default")
-	case hasFamily(s.relay, a):
-		s.note(o.name, NotCarriedOver, "Sotto relays from one address per family")
 	default:
 		s.relay = append(s.relay, a)
 	}
@@ -214,8 +230,9 @@ func readExternalAddress(s *settings, o option) error {
 	} else if len(public) > 253 || !hostName().MatchString(public) {
 		return fmt.Errorf("%q: want a unicast address or a host name", public)
 	}
+	s.hasUnpairedExternal = s.hasUnpairedExternal || !paired
 	if a.IsValid() && slices.ContainsFunc(s.public, func(p string) bool { return p != public && strings.Contains(p, ":") == a.Is6() }) {
-		s.note(o.name, NotCarriedOver, "Sotto relays from one address per family")
+		s.note(o.name, NotCarriedOver, "behind a NAT, Sotto relays from one address per family")
 		return nil
 	}
 	s.public = appendNew(s.public, public)

@@ -22,9 +22,7 @@ const (
 
 // write returns the TOML file, and adds the notes that depend on several options.
 func (s *settings) write() (string, error) {
-	if on, set := s.flags["dtls"]; set && !on {
-		s.flags["no-dtls"] = true
-	}
+	s.applyVersionDefaults()
 	d := new(document)
 	d.WriteString("# Converted from coturn. Run it with `sotto turn --config FILE`; `sotto config` lists all keys.\n")
 	d.beginTable("turn")
@@ -38,6 +36,7 @@ func (s *settings) write() (string, error) {
 	s.writeCredentials(d)
 	s.writeLimits(d)
 	s.writePeers(d)
+	s.notePorts()
 	if len(s.public) > 0 {
 		d.beginTable("media")
 		setList(d, "public_addresses", s.public)
@@ -62,11 +61,13 @@ func (s *settings) write() (string, error) {
 
 // servesTLS reports whether coturn would serve TLS or DTLS, which it does only with a certificate.
 func (s *settings) servesTLS() bool {
-	return s.texts["cert"] != "" && s.texts["pkey"] != "" && (!s.flags["no-tls"] || !s.flags["no-dtls"])
+	return s.hasCertificate() && (!s.flags["no-tls"] || !s.flags["no-dtls"])
 }
 
+func (s *settings) hasCertificate() bool { return s.texts["cert"] != "" && s.texts["pkey"] != "" }
+
 func (s *settings) writeListeners(d *document) error {
-	plainPort, tlsPort := cmp.Or(s.numbers["listening-port"], 3478), cmp.Or(s.numbers["tls-listening-port"], 5349)
+	plainPort, tlsPort := s.getListeningPorts()
 	var disabled []string
 	for _, transport := range []string{"udp", "tcp", "tls", "dtls"} {
 		if s.flags["no-"+transport] || transport == "dtls" && s.servesTLS() && plainPort == tlsPort && !s.flags["no-udp"] {
@@ -112,8 +113,9 @@ func (s *settings) writeListeners(d *document) error {
 	}
 	d.set("shared_ports", false)
 	setList(d, "disable_transports", disabled)
-	if !s.flags["no-tcp-relay"] {
-		s.note("no-tcp-relay", Differs, "TCP allocations (RFC 6062) are refused; WebRTC does not use them, and other clients need turn.disable_tcp_relay = false")
+	s.listeners.plain, s.listeners.secure, s.listeners.disabled = plain, secure, disabled
+	if s.answersClassicSTUN {
+		d.set("classic_stun", true)
 	}
 	setList(d, "alternate_servers", s.alternates)
 	if len(s.tlsAlternates) == 0 && s.servesTLS() { // coturn then sends TLS clients to the same servers
@@ -137,20 +139,39 @@ func (s *settings) listListenAddresses(port int) (out []string) {
 	return out
 }
 
-func (s *settings) writeRelayAddresses(d *document) error {
-	// Without relay-ip, coturn relays from the addresses that it listens on.
-	listening := slices.DeleteFunc(slices.Clone(s.listen), func(a netip.Addr) bool { return !a.IsGlobalUnicast() || len(s.relay) > 0 })
-	var relay []netip.Addr
-	for _, a := range slices.Concat(s.private, s.relay, listening) {
-		if !hasFamily(relay, a) && !a.IsUnspecified() && !a.IsMulticast() {
+// listRelayAddresses returns the addresses that coturn relays from. The first of each family is Sotto's
+// default, so those that peers are likely to reach come first.
+func (s *settings) listRelayAddresses() (relay []netip.Addr) {
+	option, candidates := "relay-ip", slices.Clone(s.relay)
+	if len(candidates) == 0 {
+		option, candidates = "listening-ip", slices.DeleteFunc(slices.Clone(s.listen), func(a netip.Addr) bool { return !a.IsGlobalUnicast() })
+	}
+	rank := func(a netip.Addr) int {
+		return slices.Index([]bool{slices.Contains(s.public, a.String()), a.IsGlobalUnicast() && !a.IsPrivate(), true}, true)
+	}
+	slices.SortStableFunc(candidates, func(a, b netip.Addr) int { return rank(a) - rank(b) })
+	for _, a := range slices.Concat(s.private, candidates) {
+		switch {
+		case a.IsUnspecified() || a.IsMulticast() || slices.Contains(relay, a):
+		case hasFamily(relay, a) && slices.ContainsFunc(s.public, func(p string) bool { return strings.Contains(p, ":") == a.Is6() }):
+			s.note(option, Differs, "Sotto does not relay from %s, because external-ip stands for one address per family", a)
+		default:
 			relay = append(relay, a)
 		}
 	}
+	if len(relay) > 2 || len(relay) == 2 && relay[0].Is4() == relay[1].Is4() {
+		s.note(option, Differs, "a client is relayed from the address that it calls if turn.relay_addresses has it, and otherwise from the first of its family there")
+	}
+	return relay
+}
+
+func (s *settings) writeRelayAddresses(d *document) error {
+	relay := s.listRelayAddresses()
 	setList(d, "relay_addresses", relay)
 	if len(relay) == 1 && len(s.relay) == 0 && (len(s.listen) == 0 || slices.Contains(s.listen, netip.IPv6Unspecified())) {
 		s.note("external-ip", Differs, "Sotto relays only from %s; on a dual-stack machine, add an address of the other family to turn.relay_addresses", relay[0])
 	}
-	first, last := cmp.Or(s.numbers["min-port"], 49152), cmp.Or(s.numbers["max-port"], 65535)
+	first, last := s.getRelayRange()
 	if first > last {
 		return fmt.Errorf("min-port %d is above max-port %d", first, last)
 	}

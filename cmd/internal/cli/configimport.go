@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,8 @@ type configImport struct {
 	File       string   `arg:"" help:"coturn's configuration file." placeholder:"FILE"`
 	Output     string   `short:"o" placeholder:"FILE" help:"Write to this new file, readable only by its owner, instead of standard output."`
 	MediaPorts []string `placeholder:"PORTS" help:"UDP ports or ranges of a media server on the relay's machine, which clients may then reach, such as 10000 or 20000-40000."`
+
+	CoturnVersion coturn.Version `placeholder:"VERSION" help:"Version of coturn that ran with the file, such as 4.6.1, whose defaults apply (default: that of the installed turnserver, or else the newest)."`
 }
 
 // Run writes the converted configuration, and the notes to standard error.
@@ -28,7 +31,10 @@ func (c configImport) Run(env Environment) error {
 	if err != nil {
 		return err
 	}
-	result, err := coturn.Convert(c.File, text, c.MediaPorts...)
+	if c.CoturnVersion == (coturn.Version{}) {
+		c.CoturnVersion = coturn.DetectVersion(context.Background(), "turnserver")
+	}
+	result, err := coturn.Convert(c.File, text, coturn.Options{MediaPorts: c.MediaPorts, Version: c.CoturnVersion})
 	if err == nil {
 		_, err = config.Load("the converted configuration", []byte(result.TOML))
 	}

@@ -34,11 +34,15 @@ func (p *plan) offerImport(ctx context.Context) ([]byte, error) {
 		return nil, nil
 	}
 	const alternative = "--coturn=replace for a new configuration and secret"
-	file, ignored := parseCommandLine(systemd.ReadProperty(ctx, coturnUnit, "ExecStart"))
+	command := systemd.ReadProperty(ctx, coturnUnit, "ExecStart")
+	file, ignored := parseCommandLine(command)
+	if p.CoturnVersion == (coturn.Version{}) {
+		p.CoturnVersion = coturn.DetectVersion(ctx, findProgram(command))
+	}
 	text, err := os.ReadFile(file)
 	var result coturn.Result
 	if err == nil {
-		result, err = coturn.Convert(file, text)
+		result, err = coturn.Convert(file, text, coturn.Options{Version: p.CoturnVersion})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("import coturn's configuration: %w\nCorrect the file, or pass %s", err, alternative)
@@ -63,6 +67,17 @@ func (p *plan) offerImport(ctx context.Context) ([]byte, error) {
 	p.isImported = true
 	_, settings, _ := strings.Cut(result.TOML, "\n")
 	return []byte(header + settings), nil
+}
+
+// findProgram returns coturn's program in its ExecStart property. It never returns a wrapper, which might
+// start the server when it is asked for the version.
+func findProgram(property string) string {
+	for word := range strings.FieldsSeq(property) {
+		if path, ok := strings.CutPrefix(word, "path="); ok && filepath.Base(path) == "turnserver" {
+			return path
+		}
+	}
+	return "turnserver"
 }
 
 // parseCommandLine returns the configuration file in coturn's ExecStart property, and the names of the

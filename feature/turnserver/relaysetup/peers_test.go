@@ -37,7 +37,7 @@ func TestPeersAfterImport(t *testing.T) {
 		{denyAll + host, "10000", narrowed + " allocations", onlyMedia},
 		{denyAll + pair, "", narrowed + " allocations", onlyMedia},
 	} {
-		imported := must.Get(coturn.Convert("in", []byte(c.options)))(t)
+		imported := must.Get(coturn.Convert("in", []byte(c.options), coturn.Options{}))(t)
 		p := plan{file: must.Get(tomledit.Parse([]byte(imported.TOML)))(t)}
 		must.Succeed(t, p.validate())
 		for run := range 2 {
@@ -73,7 +73,7 @@ func TestUnknownMediaPortsAreNotOpened(t *testing.T) {
 	} {
 		text := fmt.Sprintf(newConfig, "turn.example.org")
 		if c.coturn != "" {
-			text = must.Get(coturn.Convert("in", []byte(c.coturn)))(t).TOML
+			text = must.Get(coturn.Convert("in", []byte(c.coturn), coturn.Options{}))(t).TOML
 		}
 		p := plan{Config: Config{MediaPorts: strings.Fields(c.ports), Stderr: io.Discard}, isImported: c.coturn != ""}
 		p.file = must.Get(tomledit.Parse([]byte(text)))(t)

@@ -20,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/control/tlscert"
 	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 	"github.com/sotto-edge/sotto/internal/system/systemd"
+	"github.com/sotto-edge/sotto/turn/coturn"
 )
 
 // The names that deploy/turn uses.
@@ -36,8 +37,10 @@ type Config struct {
 	// Application selects the settings to print; empty: those of all applications.
 	Application string
 	// Coturn is "import" or "replace"; empty: ask if coturn is installed.
-	Coturn      string
-	Certificate tlscert.Files
+	Coturn string
+	// CoturnVersion selects the defaults of an import; zero: ask the installed program.
+	CoturnVersion coturn.Version
+	Certificate   tlscert.Files
 	// MediaPorts are the UDP ports or ranges of media servers on this machine, or "none"; empty: detect them.
 	MediaPorts []string
 	Set        map[string]string
