@@ -93,7 +93,7 @@ func (a *accounts) guardMembers(ctx context.Context, actor, space string, added 
 		}
 	}
 	_ = a.guests.keepNames(ctx, names) // for a later hold; one that applies now has it repeated
-	_ = a.learner.Learn(ctx, names...) // the contact rules refuse what depends on unknown groups
+	_ = a.learner.Renew(ctx, names...) // the contact rules refuse what depends on unknown groups
 	if len(names) > 0 {
 		if err := a.coverNewBots(ctx, append(names, actor)); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 // registerCalls serves the calls of spaces. notifications is nil without Web Push, and peers without federation.
 func registerCalls(m *Messaging, operations *spaces.Service, publishers []spaces.Publisher, notifications *push.Service, peers *federation.Service) {
 	cfg := calls.Config{
-		Database: m.cfg.Database, Spaces: operations.Spaces, Messages: operations.Messages, Publishers: publishers,
+		Database: m.policy.learner.WrapDatabase(), Spaces: operations.Spaces, Messages: operations.Messages, Publishers: publishers,
 		CheckContact: m.policy.contacts.CheckWrite,
 	}
 	if peers != nil {

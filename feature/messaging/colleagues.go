@@ -42,7 +42,7 @@ func (c Colleagues) FilterContacts(ctx context.Context, caller token.Claims, ids
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	_ = c.learner.Learn(ctx, nameAccounts(caller.Domain, ids)...) // unknown groups count as a separation
+	_ = c.learner.Learn(ctx, append(nameAccounts(caller.Domain, ids), account)...) // unknown groups count as a separation
 	var separated map[string]bool
 	if err := c.groups.Database.View(ctx, func(tx *store.Tx) (err error) {
 		separated, err = contacts.FindSeparated(tx, account, nameAccounts(caller.Domain, ids))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
@@ -70,7 +69,7 @@ func (g *followedGroups) followGroup(ctx context.Context, actor, id, groupID str
 
 // updateMembers is groupsync.Config.Update. Joiners wait while the installation of a member refuses them.
 func (g *followedGroups) updateMembers(ctx context.Context, id string, joiners []string, write func(*store.Tx, groupsync.ChangeFunc) error) error {
-	_ = g.learner.Learn(ctx, joiners...) // a joiner whose groups stay unknown waits
+	_ = g.learner.Renew(ctx, joiners...) // a joiner whose groups stay unknown waits
 	refused := g.peers != nil && g.peers.CheckJoin(ctx, id, joiners...) != nil
 	return spaces.FollowedGroups{Spaces: g.spaces}.UpdateMembers(ctx, id, func(tx *store.Tx, change groupsync.ChangeFunc) error {
 		return write(tx, func(add, remove []string) ([]string, error) {
@@ -84,7 +83,8 @@ func (g *followedGroups) updateMembers(ctx context.Context, id string, joiners [
 
 // listRefusedJoiners tells the KMS whom updateMembers would refuse.
 func (g *followedGroups) listRefusedJoiners(ctx context.Context, in joincheck.Request) ([]string, error) {
-	_ = g.learner.Learn(ctx, slices.Concat(in.Members, in.Joiners)...) // as in updateMembers
+	_ = g.learner.Renew(ctx, in.Joiners...) // as in updateMembers
+	_ = g.learner.Learn(ctx, in.Members...)
 	absent, refused, err := spaces.FollowedGroups{Spaces: g.spaces}.CheckJoiners(ctx, in.Space, in.Members, in.Joiners)
 	if err == nil && len(refused) < len(absent) && g.peers != nil && g.peers.CheckJoin(ctx, in.Space, absent...) != nil {
 		return absent, nil

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"strings"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/control/config"
@@ -13,12 +14,11 @@ import (
 	"github.com/sotto-edge/sotto/control/servicelink"
 	"github.com/sotto-edge/sotto/feature/cluster/member"
 	"github.com/sotto-edge/sotto/feature/messaging/api"
-	"github.com/sotto-edge/sotto/feature/messaging/contacts"
 	"github.com/sotto-edge/sotto/feature/messaging/inboundlink"
 	"github.com/sotto-edge/sotto/feature/messaging/spaces"
 	"github.com/sotto-edge/sotto/feature/messaging/webhooks"
 	"github.com/sotto-edge/sotto/internal/auth/featureswitch"
-	"github.com/sotto-edge/sotto/internal/auth/token"
+	"github.com/sotto-edge/sotto/internal/auth/issuer"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 	"github.com/sotto-edge/sotto/kms/keyring"
@@ -44,7 +44,7 @@ func openInbound(m *Messaging, messages spaces.Messages) error {
 			return checkSourceOwner(ctx, m.cfg.IdentityClient, account)
 		},
 		Uploads: inboundlink.Uploads{Files: m.files, DescribeOwner: func(ctx context.Context, account string) (api.Caller, error) {
-			return describeUploader(ctx, m.cfg.IdentityClient, m.policy.groups, account)
+			return describeUploader(ctx, m.cfg.IdentityClient, m.cfg.Accounts.Statuses(), account)
 		}},
 		ListPeers: func() []http.RoundTripper { return listPeerTransports(cluster) },
 	}
@@ -104,14 +104,19 @@ func checkSourceOwner(ctx context.Context, identity *http.Client, account string
 }
 
 // describeUploader returns what the upload policy needs to know of the owner of a mail address.
-func describeUploader(ctx context.Context, identity *http.Client, known *contacts.Groups, account string) (api.Caller, error) {
+func describeUploader(ctx context.Context, identity *http.Client, statuses *issuer.Statuses, account string) (api.Caller, error) {
 	if access, err := fetchAccess(ctx, identity, webhooks.Owner{Account: account}, featureswitch.Files); err != nil {
 		return api.Caller{}, err
 	} else if access != webhooks.Active {
 		return api.Caller{}, wire.Errorf(wire.CodeFilePolicy, "the source's owner may not use files")
 	}
-	groups, err := known.Read(ctx, account)
-	return api.Caller{Account: account, Claims: token.Claims{Groups: groups}}, err
+	id, _, _ := strings.Cut(account, "@")
+	found, err := statuses.LookUpGroups(ctx, id)
+	caller := api.Caller{Account: account}
+	if groups := found[id].Groups; groups != nil {
+		caller.Claims.Groups = *groups
+	}
+	return caller, err
 }
 
 // reportMissingMailListener adds a fault for the time that the organization consents to mail.

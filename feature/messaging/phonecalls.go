@@ -67,6 +67,9 @@ func (p phoneClients) readVerdict(ctx context.Context, c phoneline.Contact) (ver
 	if domain == "" {
 		return verdict, errors.New("check the contact rules: the called user is unknown")
 	}
+	if c.Caller != "" {
+		_ = p.messaging.policy.learner.Learn(ctx, nameAccounts(domain, []string{c.User, c.Caller})...) // unknown groups count as a separation
+	}
 	err = p.messaging.cfg.Database.View(ctx, func(tx *store.Tx) error {
 		policy, err := contacts.Settings.Read(tx, domain)
 		if err != nil {

@@ -47,8 +47,17 @@ func newPolicy(m *Messaging, service *spaces.Config) *policy {
 	service.NewMemberCheck = p.contacts.NewMemberCheck
 	p.learner = contacts.Learner{Database: service.Database, LookUp: m.cfg.Accounts.Statuses().LookUpGroups}
 	service.Database = p.learner.WrapDatabase()
-	admin.RegisterSettings(p.admin, contacts.Settings)
+	section := contacts.Settings
+	section.AfterChange = p.renewGroups
+	admin.RegisterSettings(p.admin, section)
 	return p
+}
+
+// renewGroups makes a new rule start with the present groups. The job contact_groups renews the rest.
+func (p *policy) renewGroups(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	_ = p.learner.RenewAll(ctx) // the job reports a failure
 }
 
 func (m *Messaging) readRetentionDays(ctx context.Context, domain string) (days int, err error) {
@@ -81,8 +90,7 @@ func (p *policy) start(m *Messaging, service *spaces.Service, server *api.Server
 	job := sweeper.NewJob()
 	m.cfg.Metrics.ExposeJob(job)
 	m.AddTask("message retention", job.Run)
-	// A token lasts five minutes too, so a change of groups applies as soon to accounts with and without one.
-	groups := &periodic.Job{Name: "contact_groups", Interval: 5 * time.Minute, FirstDelay: 10 * time.Second, Do: p.learner.Refresh, OnError: func(err error) {
+	groups := &periodic.Job{Name: "contact_groups", Interval: contacts.RefreshInterval, FirstDelay: 10 * time.Second, Do: p.learner.Refresh, OnError: func(err error) {
 		m.cfg.Log.Warn("looking up groups for the contact rules failed", "err", err)
 	}}
 	m.cfg.Metrics.ExposeJob(groups)

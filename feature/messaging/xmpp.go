@@ -13,7 +13,7 @@ import (
 // openXMPPLink adds the hooks of the XMPP gateway to the configuration of spaces.
 func openXMPPLink(m *Messaging, service *spaces.Config) *xmpplink.Link {
 	link := xmpplink.New(xmpplink.Config{
-		Organization: m.cfg.Settings.KMS.Domain, Database: m.cfg.Database, Hub: m.hub, Contacts: m.policy.contacts,
+		Organization: m.cfg.Settings.KMS.Domain, Database: m.policy.learner.WrapDatabase(), Hub: m.hub, Contacts: m.policy.contacts,
 		CanMessage: func(ctx context.Context, account string) (bool, error) {
 			access, err := fetchAccess(ctx, m.cfg.IdentityClient, webhooks.Owner{Account: account}, featureswitch.Messaging)
 			return access == webhooks.Active, err

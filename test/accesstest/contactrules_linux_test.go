@@ -39,3 +39,24 @@ func TestContactRulesNeedNoSignIn(t *testing.T) {
 	must.Succeed(t, space.Members().Add(ctx, wire.AccountName(bot.ID, wire.DomainOf(admin.Account()))))
 	expectErrorText(t, space.Members().Add(ctx, "dave@mail.example"), "separates")
 }
+
+// Bob presents no token after his groups have changed.
+func TestContactRulesFollowAbsentUsers(t *testing.T) {
+	site := messaginglab.Start(t, "")
+	ctx := must.Context(t)
+	runCtl := func(args ...string) { must.Get(site.Ctl(ctx, args...))(t) }
+	bob := must.Get(site.SignUp(ctx, "Bob"))(t)
+	space := must.Get(bob.CreateGroup(ctx, messaging.Group{Title: "Plans", Members: []string{site.Admin.Account()}}))(t)
+	must.Succeed(t, bob.Close())
+	runCtl("groups", "create", "Trading")
+	runCtl("groups", "add", "Trading", messaginglab.Email("Bob"))
+	runCtl("messaging", "rules", "add", "deny", "group:Trading", "*")
+
+	_, err := must.Get(site.Admin.Space(ctx, space.ID()))(t).Send(ctx, messaging.Draft{Text: "across the barrier"})
+	expectErrorText(t, err, "separates")
+	_, err = site.Admin.OpenDirect(ctx, bob.Account())
+	expectErrorText(t, err, "separates")
+
+	runCtl("groups", "remove", "Trading", messaginglab.Email("Bob"))
+	must.Get(site.Admin.OpenDirect(ctx, bob.Account()))(t)
+}

@@ -65,7 +65,7 @@ func RegisterSettings[T any](a *API, section settings.Section[T]) {
 				return nil, err
 			}
 			out := &Body[T]{}
-			return out, a.cfg.Database.Update(ctx, func(tx *store.Tx) error {
+			err = a.cfg.Database.Update(ctx, func(tx *store.Tx) error {
 				was, err := section.Read(tx, domain)
 				if err == nil {
 					err = in.Check(was)
@@ -79,6 +79,10 @@ func RegisterSettings[T any](a *API, section settings.Section[T]) {
 				}
 				return err
 			})
+			if err == nil && section.AfterChange != nil {
+				section.AfterChange(ctx)
+			}
+			return out, err
 		})
 }
 

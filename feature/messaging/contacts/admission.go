@@ -59,11 +59,11 @@ func (a *admission) admitAccount(account string) error {
 
 // classifyMembers reads the members, and classifies them by the rules that apply to them and to a candidate.
 func (a *admission) classifyMembers(candidate party) error {
-	members, err := store.All(a.tx, listParties, []any{a.space.ID}, func(row store.Row) (p party, err error) {
-		var groups string
-		err = row.Scan(&p.account, &groups, &p.known)
-		p.groups = strings.Fields(groups)
-		return p, err
+	members, err := store.All(a.tx, listParties, []any{a.space.ID}, func(row store.Row) (party, error) {
+		var account string
+		var recorded snapshot
+		err := row.Scan(&account, &recorded.groups, &recorded.expires)
+		return newParty(account, recorded), err
 	})
 	if err != nil {
 		return err

@@ -2,14 +2,15 @@
 // communication, and contact rules over organizations, groups and accounts.
 //
 // Set the methods of a [Checker] in spaces.Config, and pass each verified token to
-// [Groups.Record]. A [Learner] finds the groups of accounts that have presented none.
+// [Groups.Record]. A [Learner] finds and renews the groups of all accounts, present or not.
 //
 // Guarantees:
 //   - An account joins a space only if it may have contact with every member.
 //   - After a policy or a group has changed, a member adds no content while the space has a member
 //     that it may not have contact with.
 //   - Contact between organizations needs the consent of each one that this installation hosts.
-//   - A decision that depends on unknown groups is a refusal.
+//   - A decision that depends on unknown groups is a refusal. Groups count as unknown five minutes after
+//     the identity service last named them, except in a [LocalCopy].
 package contacts
 
 import (
@@ -26,7 +27,7 @@ var migrations embed.FS
 // Domain holds the table of this package. Its queries also read those of spaces.Domain.
 var Domain = store.NewDomain("messaging_contacts", migrations)
 
-var listParties = Domain.Query(`SELECT m.account, coalesce(g.group_ids, ''), g.account IS NOT NULL
+var listParties = Domain.Query(`SELECT m.account, coalesce(g.group_ids, ''), coalesce(g.expires, 0)
 	FROM msg_member m LEFT JOIN msg_account_groups g ON g.account = m.account WHERE m.space = ?`)
 
 // Checker applies the policies of organizations.

@@ -167,9 +167,6 @@ func TestRulesOfAnAccountCoverItsBots(t *testing.T) {
 
 		f.record(ofAlice, token.Claims{Owner: "u_carol", Groups: research, Expires: expires.Add(time.Minute)}) // transferred
 		f.create("", bob, ofAlice)
-		if groups, err := f.groups.Read(f.Context(), ofAlice); groups != research || err != nil {
-			f.Errorf("groups %q, %v", groups, err)
-		}
 	})
 }
 

@@ -14,21 +14,33 @@ import (
 )
 
 var (
-	getGroups = Domain.Query(`SELECT group_ids FROM msg_account_groups WHERE account = ?`)
+	getGroups = Domain.Query(`SELECT group_ids, expires FROM msg_account_groups WHERE account = ?`)
 	putGroups = Domain.Query(`INSERT INTO msg_account_groups (account, group_ids, expires) VALUES (?, ?, ?) ON CONFLICT (account)
 		DO UPDATE SET group_ids = excluded.group_ids, expires = excluded.expires WHERE excluded.expires >= msg_account_groups.expires OR msg_account_groups.expires > ?`)
 	deleteGroups = Domain.Query(`DELETE FROM msg_account_groups WHERE account = ?`)
 )
 
-const maxCachedAccounts = 100_000
+const (
+	maxCachedAccounts = 100_000
+	// maxLifetime is the remaining lifetime above which a record must come from a wrong clock.
+	maxLifetime = 24 * time.Hour
+)
+
+// newParty returns an account with its recorded groups. Groups that have expired count as unknown.
+func newParty(account string, recorded snapshot) party {
+	if recorded.expires <= store.Micros(time.Now()) {
+		return party{account: account}
+	}
+	return party{account, strings.Fields(recorded.groups), true}
+}
 
 func readParty(tx *store.Tx, account string) (party, error) {
-	var groups string
-	err := tx.One(getGroups, []any{account}, &groups)
+	var recorded snapshot
+	err := tx.One(getGroups, []any{account}, &recorded.groups, &recorded.expires)
 	if errors.Is(err, store.ErrNone) {
-		return party{account: account}, nil
+		err = nil
 	}
-	return party{account, strings.Fields(groups), true}, err
+	return newParty(account, recorded), err
 }
 
 // Groups remembers the groups that each account's newest token names, because rules also apply to
@@ -55,23 +67,20 @@ func formatMemberships(claims token.Claims) string {
 }
 
 // Record takes note of the groups of a verified token, and of a bot's owner. It reads the database
-// once for each token, and writes only a change.
+// once for each token, and writes only a change. A [Learner] renews unchanged groups where rules need them.
 func (g *Groups) Record(ctx context.Context, claims token.Claims) error {
 	account, groups := wire.AccountName(claims.Subject, claims.Domain), formatMemberships(claims)
 	next := snapshot{groups, store.Micros(claims.Expires)}
-	horizon := store.Micros(time.Now().Add(24 * time.Hour)) // a later expiry comes from a wrong clock
+	horizon := store.Micros(time.Now().Add(maxLifetime))
 	g.mu.Lock()
 	latest := g.latest[account]
 	g.mu.Unlock()
 	if next == latest || next.expires < latest.expires && latest.expires <= horizon {
 		return nil
 	}
-	var stored party
-	err := g.Database.View(ctx, func(tx *store.Tx) (err error) {
-		stored, err = readParty(tx, account)
-		return err
-	})
-	if err == nil && (!stored.known || strings.Join(stored.groups, " ") != groups) {
+	var stored snapshot
+	err := g.Database.View(ctx, func(tx *store.Tx) error { return tx.One(getGroups, []any{account}, &stored.groups, &stored.expires) })
+	if errors.Is(err, store.ErrNone) || err == nil && stored.groups != groups {
 		err = g.Database.Update(ctx, func(tx *store.Tx) error {
 			_, err := tx.Exec(putGroups, account, groups, next.expires, horizon)
 			return err
@@ -96,14 +105,4 @@ func (g *Groups) Forget(tx *store.Tx, account string) error {
 	g.mu.Unlock()
 	_, err := tx.Exec(deleteGroups, account)
 	return err
-}
-
-// Read returns the recorded groups of an account, separated by spaces.
-func (g *Groups) Read(ctx context.Context, account string) (groups string, err error) {
-	err = g.Database.View(ctx, func(tx *store.Tx) error { return tx.One(getGroups, []any{account}, &groups) })
-	if errors.Is(err, store.ErrNone) {
-		return "", nil
-	}
-	groups, _, _ = strings.Cut(groups, "account:")
-	return strings.TrimSpace(groups), err
 }

@@ -114,7 +114,7 @@ func isSelector(s string) bool {
 type party struct {
 	account string
 	groups  []string // of a bot: also the selector of its owner
-	known   bool     // a token or the identity service has named its groups
+	known   bool     // a token or the identity service has recently named its groups
 }
 
 // match is the result of comparing an account with selectors.

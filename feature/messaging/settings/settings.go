@@ -5,6 +5,7 @@
 package settings
 
 import (
+	"context"
 	"embed"
 	"encoding/json"
 	"errors"
@@ -36,6 +37,8 @@ type Section[T any] struct {
 	Validate func(*T) error
 	// ListAccounts returns the accounts that a value names, which must exist. It may be nil.
 	ListAccounts func(T) []string
+	// AfterChange runs when the admin API has stored a value, before it answers. It may be nil.
+	AfterChange func(context.Context)
 }
 
 // Read returns the settings of an organization.
