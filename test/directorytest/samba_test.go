@@ -122,6 +122,52 @@ func TestSambaDomain(t *testing.T) {
 	}
 }
 
+// A hardened domain omits the account restrictions of users. The test is not parallel, because only one
+// Samba server runs at a time.
+func TestHardenedDomainEnablesNobody(t *testing.T) {
+	suite.Require(t, suite.Integration)
+	server, dn := sambatest.Start(t), sambatest.FormatDN
+	changeCompatibleAccess := func(operation string) { // the member is Authenticated Users
+		server.Modify(t, "dn: CN=Pre-Windows 2000 Compatible Access,CN=Builtin,"+sambatest.Suffix+"\nchangetype: modify\n"+
+			operation+": member\nmember: CN=S-1-5-11,CN=ForeignSecurityPrincipals,"+sambatest.Suffix+"\n")
+	}
+	server.Modify(t, sambatest.FormatUser("sotto")+sambatest.FormatUser("dana")+sambatest.FormatUser("finn")+sambatest.FormatUser("gus"))
+	printed := must.Get(exec.Command("openssl", "x509", "-noout", "-fingerprint", "-sha256", "-in", server.CertificateFile).Output())(t)
+	_, fingerprint, _ := strings.Cut(strings.TrimSpace(string(printed)), "=")
+	l := startLab(t, "")
+	l.ctl("directories", "add", "ldap", "corp", "--paused", "--ldap-url", "ldaps://"+sambatest.Host, "--pin", fingerprint,
+		"--base-dn", sambatest.Suffix, "--bind-dn", "sotto@"+sambatest.Realm, "--bind-password-file="+l.writeFile(sambatest.Password))
+	l.expect(l.ctl("directories", "sync", "corp"), "4 created")
+	server.SetAttribute(t, dn("finn"), "userAccountControl", "514")
+	l.expect(l.ctl("directories", "sync", "corp"), "1 disabled")
+	expectStates := func(want string) {
+		t.Helper()
+		var all wire.Users
+		l.ctlJSON(&all, "users", "list")
+		var got []string
+		for _, u := range all.Users {
+			if name, _, _ := strings.Cut(u.Email, "@"); name != "admin" && name != "sotto" {
+				got = append(got, name+":"+u.State)
+			}
+		}
+		if slices.Sort(got); strings.Join(got, " ") != want {
+			t.Errorf("accounts %q, want %q", got, want)
+		}
+	}
+
+	changeCompatibleAccess("delete")
+	server.Modify(t, sambatest.FormatUser("hana")+"dn: "+dn("gus")+"\nchangetype: delete\n")
+	server.SetAttribute(t, dn("dana"), "userAccountControl", "514")
+	out, _ := l.tryCtl("directories", "sync", "corp")
+	expectStates("dana:active finn:disabled gus:disabled")
+	l.expect(out, "userAccountControl", "Read account restrictions")
+	l.expectFailedTest("userAccountControl", "Read account restrictions")
+
+	changeCompatibleAccess("add")
+	l.ctl("directories", "sync", "corp")
+	expectStates("dana:disabled finn:disabled gus:disabled hana:active")
+}
+
 func TestClientCertificateAndSlowServers(t *testing.T) {
 	suite.Require(t, suite.Integration)
 	t.Parallel()

@@ -38,6 +38,8 @@ type reader struct {
 	entries  int // received so far
 	skipped  []SkippedEntry
 
+	unknownStatus []string // the DNs of the users with StatusUnknown
+
 	identifiers map[string]string // by DN in lower case; only Check collects them
 }
 

@@ -29,6 +29,8 @@ type User struct {
 	DN, ID                string
 	UserName, Email, Name string
 	Disabled              bool
+	// StatusUnknown means that the server withheld whether the user is disabled.
+	StatusUnknown bool
 }
 
 // Group is a group entry.
@@ -42,6 +44,8 @@ type Snapshot struct {
 	Users   []User
 	Groups  []Group
 	Skipped []SkippedEntry
+	// UnknownStatus is not nil if a user has StatusUnknown.
+	UnknownStatus *Error
 }
 
 // SkippedEntry is a user or group without an identifier.

@@ -83,6 +83,34 @@ func TestActiveDirectoryAttributes(t *testing.T) {
 	}
 }
 
+func TestWithheldAccountControlIsUnknown(t *testing.T) {
+	for _, test := range []struct {
+		activeDirectory, unknown bool
+		class, control           []string
+	}{
+		{true, true, []string{"person", "user"}, nil},
+		{true, true, nil, nil},
+		{true, true, []string{"user"}, []string{"garbled"}},
+		{true, false, []string{"user"}, []string{"512"}},
+		{true, false, []string{"person", "contact"}, nil},
+		{false, false, []string{"user"}, nil},
+	} {
+		r := reader{settings: wire.LDAPSettings{SkipGroups: true, IDAttribute: "uid"}, conn: searchFunc(func(request *ldap.SearchRequest) *ldap.Entry {
+			if request.Scope == ldap.ScopeBaseObject && test.activeDirectory {
+				return ldap.NewEntry("", map[string][]string{"supportedCapabilities": {activeDirectoryCapability}})
+			}
+			return ldap.NewEntry("cn=ann", map[string][]string{"uid": {"ann"}, "objectClass": test.class, "userAccountControl": test.control})
+		})}
+		if failure := r.detectSchema(); failure != nil {
+			t.Fatal(failure)
+		}
+		got, failure := r.readSnapshot()
+		if failure != nil || len(got.Users) != 1 || got.Users[0].StatusUnknown != test.unknown || (got.UnknownStatus != nil) != test.unknown {
+			t.Errorf("%+v: got %+v, %v", test, got, failure)
+		}
+	}
+}
+
 // Servers that were loaded from the same file have generated their own entryUUID values.
 func TestCheckComparesIdentifiers(t *testing.T) {
 	suite.Require(t, suite.Identity)

@@ -142,6 +142,9 @@ func checkServer(ctx context.Context, r *reader, server string) []wire.Directory
 		_, failure := r.readSnapshot()
 		return failure
 	})
+	if unknown := r.explainUnknownStatus(); unknown != nil {
+		r.steps = append(r.steps, wire.DirectoryTestStep{Step: unknown.Step, Status: "fail", Detail: unknown.Detail, Hint: unknown.Hint})
+	}
 	switch {
 	case failure == nil:
 		return r.steps

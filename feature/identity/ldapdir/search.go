@@ -25,6 +25,8 @@ const (
 	unixEpochInFileTime       = 11_644_473_600 // seconds from 1601 to 1970
 	permanentLock             = "000001010000Z"
 
+	accountControlHint = `give the bind user the permission "Read account restrictions" (the property set User-Account-Restrictions) on user objects`
+
 	idHint = "set the ID attribute (--id-attribute) to one that is unique, never changes, and that the bind user may read, such as nsUniqueId in 389 Directory Server"
 )
 
@@ -34,6 +36,7 @@ type schema struct {
 	name, userFilter, groupFilter string
 	id                            string
 	userName, email, displayName  []string
+	isActiveDirectory             bool
 }
 
 // detectSchema reads the root DSE (RFC 4512 §5.1) and applies the settings to the server's defaults.
@@ -51,7 +54,7 @@ func (r *reader) detectSchema() *Error {
 	if err == nil && len(root.Entries) == 1 { // access rules may hide it
 		r.suffixes = root.Entries[0].GetEqualFoldAttributeValues("namingContexts")
 		if slices.Contains(root.Entries[0].GetEqualFoldAttributeValues("supportedCapabilities"), activeDirectoryCapability) {
-			r.schema.name, r.schema.id = "Active Directory", "objectGUID"
+			r.schema.name, r.schema.id, r.schema.isActiveDirectory = "Active Directory", "objectGUID", true
 			r.schema.userName, r.schema.email = []string{"userPrincipalName", "sAMAccountName"}, []string{"mail", "userPrincipalName"}
 			r.schema.userFilter, r.schema.groupFilter = "(&(objectCategory=person)(objectClass=user)(!(isCriticalSystemObject=TRUE)))", "(objectClass=group)"
 		}
@@ -74,7 +77,7 @@ func (r *reader) readSnapshot() (out Snapshot, failure *Error) {
 	if out.Users, failure = r.readUsers(members); failure == nil && !r.settings.SkipGroups {
 		out.Groups, failure = r.readGroups(members)
 	}
-	out.Skipped = r.skipped
+	out.Skipped, out.UnknownStatus = r.skipped, r.explainUnknownStatus()
 	return out, failure
 }
 
@@ -107,7 +110,7 @@ func (r *reader) searchPages(step, base, filter string, attributes []string, vis
 
 func (r *reader) readUsers(members *membership) (users []User, _ *Error) {
 	filter := cmp.Or(r.settings.UserFilter, r.schema.userFilter)
-	attributes := slices.Concat(r.schema.userName, r.schema.email, r.schema.displayName, r.listStatusAttributes(), []string{r.schema.id, "uid", "primaryGroupID"})
+	attributes := slices.Concat(r.schema.userName, r.schema.email, r.schema.displayName, r.listStatusAttributes(), []string{r.schema.id, "uid", "primaryGroupID", "objectClass"})
 	now, seen, disabled, withoutEmail := time.Now(), map[string]string{}, 0, 0
 	failure := r.searchPages("users", r.settings.BaseDN, filter, attributes, func(entry *ldap.Entry) *Error {
 		id, failure := r.readID("users", entry, seen)
@@ -120,6 +123,8 @@ func (r *reader) readUsers(members *membership) (users []User, _ *Error) {
 		}
 		if user.Disabled {
 			disabled++
+		} else if user.StatusUnknown = r.schema.isActiveDirectory && lacksAccountControl(entry); user.StatusUnknown {
+			r.unknownStatus = append(r.unknownStatus, entry.DN)
 		} else if user.Email == "" {
 			withoutEmail++
 		}
@@ -205,6 +210,25 @@ func isDisabled(entry *ldap.Entry, now time.Time) bool {
 	control, _ := strconv.ParseInt(firstValue(entry, "userAccountControl"), 10, 64)
 	return control&accountDisableFlag != 0 || hasExpired(entry, now) || firstValue(entry, "pwdAccountLockedTime") == permanentLock ||
 		strings.EqualFold(firstValue(entry, "nsAccountLock"), "true") || strings.EqualFold(firstValue(entry, "suspended"), "true")
+}
+
+// lacksAccountControl reports whether Active Directory has withheld userAccountControl, which every
+// entry of the class user has. A custom filter can also match contacts, which have none.
+func lacksAccountControl(entry *ldap.Entry) bool {
+	classes := entry.GetEqualFoldAttributeValues("objectClass")
+	if len(classes) > 0 && !slices.ContainsFunc(classes, func(class string) bool { return strings.EqualFold(class, "user") }) {
+		return false
+	}
+	_, err := strconv.ParseInt(firstValue(entry, "userAccountControl"), 10, 64)
+	return err != nil
+}
+
+func (r *reader) explainUnknownStatus() *Error {
+	if len(r.unknownStatus) == 0 {
+		return nil
+	}
+	detail := fmt.Sprintf("userAccountControl is not readable in %d entries, such as %q, so their accounts are not created, enabled or disabled", len(r.unknownStatus), r.unknownStatus[0])
+	return &Error{"users", detail, accountControlHint}
 }
 
 func hasExpired(entry *ldap.Entry, now time.Time) bool {

@@ -146,6 +146,7 @@ func (r *ldapRun) planUsers(snapshot ldapdir.Snapshot, listed map[string]bool, r
 		email, _, _ := input.ParseEmail(entry.Email) // putUser reports a bad one
 		u, known := r.users[entry.ID]
 		switch {
+		case entry.StatusUnknown && (!known || u.status != core.Active): // it may be a leaver's
 		case known && u.status == in.status && u.account.Email == email && u.userName == strings.ToLower(in.userName) &&
 			u.account.Name == chooseName(in.name, email) && (!entry.Disabled || u.account.State == core.Disabled):
 		case known && entry.Disabled:

@@ -249,6 +249,9 @@ func (l *ldapSync) synchronize(ctx context.Context, d directoryRow, request wire
 	if err == nil {
 		err = run.applySnapshot(ctx, snapshot)
 	}
+	if err == nil && run.blockedBy == "" && snapshot.UnknownStatus != nil {
+		err = snapshot.UnknownStatus
+	}
 	var failure *ldapdir.Error
 	switch {
 	case errors.As(err, &failure):
