@@ -147,7 +147,7 @@ func TestGrantAuthority(t *testing.T) {
 		scim := r.addSCIMDirectory(admin, wire.DirectorySettings{Name: "IdP"})
 		r.refused(admin.Do(ctx, http.MethodPost, "/v1/grants/"+scim.ID+"/transfer", map[string]any{"to": carol.User.ID}, nil), 409, "conflict")
 		r.setState(alice, session.User.ID, "disabled")
-		scim.send("GET", "/Users", "", 401, "disabled or deleted")
+		scim.send("GET", "/Users", "", 403, "disabled or deleted")
 		r.do(alice, http.MethodPost, "/v1/directories/"+scim.ID+"/token", nil, &scim.DirectoryConnection)
 		scim.send("GET", "/Users", "", 200)
 

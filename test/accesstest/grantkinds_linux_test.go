@@ -299,5 +299,12 @@ func sendAssertion(s grantScenario, assertion string) error {
 
 func issueSCIMToken(s grantScenario) issuedCredential {
 	created := s.createAtIdentity("/v1/directories", `{"name":%q,"type":"scim","viaAppliance":true}`, s.name)
-	return presentByRequest(s.far.public.withBearer(created.Token), http.MethodGet, "/scim/v2/Users", "")
+	caller := s.far.public.withBearer(created.Token)
+	return issuedCredential{secret: created.Token, present: func() (bool, error) {
+		status, body := caller.send(http.MethodGet, "/scim/v2/Users", "")
+		if status == http.StatusForbidden && strings.Contains(body, "can only disable users") {
+			return false, nil
+		}
+		return classifyGrantStatus(status, body)
+	}}
 }

@@ -93,7 +93,7 @@ func TestDeletedAdministratorCannotReturn(t *testing.T) {
 	must.Succeed(t, bob.Do(ctx, http.MethodPost, "/v1/invitations", wire.Invite{Email: l.Email("Mallory"), Roles: []string{"admin"}}, &invitation))
 	must.Succeed(t, bob.Do(ctx, http.MethodPost, "/v1/directories", wire.DirectorySettings{Name: "Okta", Type: wire.DirectorySCIM}, nil))
 	l.expectCtl(`the scim-token of "Okta"`, "users", "disable", l.Email("Bob"))
-	l.expectCtl("STOPPED", "directories")
+	l.expectCtl("ONLY DISABLES USERS", "directories")
 	l.expectCtl("deleted", "users", "remove", l.Email("Bob"))
 	l.expectStatus("the reset code", redeem(), http.StatusGone)
 	_, err := bob.SignUp(ctx, wire.SignUp{Email: invitation.Email, Name: "Mallory", Password: messaginglab.Password, Code: invitation.Code})

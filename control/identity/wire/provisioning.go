@@ -80,7 +80,7 @@ type DirectoryConnection struct {
 	LastSync    *SyncReport `json:"lastSync,omitempty" doc:"In a list, reports have no changes and problems."`
 	LastDryRun  *SyncReport `json:"lastDryRun,omitempty"`
 
-	TokenEnded string `json:"tokenEnded,omitempty" doc:"Why the SCIM token is refused; absent while it is valid."`
+	TokenEnded string `json:"tokenEnded,omitempty" doc:"Why the SCIM token has ended; absent while it is valid. After account-ended or role-lost, it can still disable users."`
 
 	ConfirmationCode  string `json:"confirmationCode,omitempty" doc:"With this code, KMS officers confirm the settings of password sign-in for all users."`
 	ConfirmationBasis string `json:"confirmationBasis,omitempty" doc:"Opaque. From it, the KMS tells whether these settings await confirmation."`

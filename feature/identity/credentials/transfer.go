@@ -181,6 +181,9 @@ func (t *transfer) moveCredential(c issuance.Credential, keepSecret bool) error 
 	if err := issuance.Transfer(t.tx, c, t.to.ID); err != nil || keepSecret && !t.revokeSecrets {
 		return err
 	}
+	if c.Kind == grant.SCIMToken && c.Ended.IsLossOfIssuer() && !t.revokeSecrets { // it goes on disabling leavers
+		return t.sessions.EndCredential(t.tx, c, c.Ended)
+	}
 	return t.sessions.EndCredential(t.tx, c, grant.Revoked)
 }
 

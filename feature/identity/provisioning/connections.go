@@ -280,6 +280,9 @@ func (dc *connections) saveWithToken(tx *store.Tx, c *core.Caller, d *directoryR
 	if err := dc.save(tx, c, d, to); err != nil {
 		return "", err
 	}
+	if _, err := tx.Exec(resetTokenRemovals, d.id); err != nil {
+		return "", err
+	}
 	return token, issuance.Record(tx, grant.SCIMToken, d.id, c, "", dc.core.Now())
 }
 

@@ -50,7 +50,11 @@ func describeProvisioning(service dependency.Service, d directoryRow, now time.T
 	const effect = "leavers keep their access: "
 	if d.LDAP == nil {
 		service.Remedy = "create a new token for the directory, and enter it at the provider"
-		return service.Describe(dependency.Outcomes{Error: effect + "its SCIM token has ended (" + string(d.tokenEnded) + ")"}, now)
+		failure := "its SCIM token has ended (" + string(d.tokenEnded) + ")"
+		if d.tokenEnded.IsLossOfIssuer() {
+			return service.Describe(dependency.Outcomes{Error: "it can only disable users: " + failure}, now)
+		}
+		return service.Describe(dependency.Outcomes{Error: effect + failure}, now)
 	}
 	// No time of the first failure is stored, so the grace counts from the last success.
 	o := dependency.Outcomes{FailingSince: store.Time(max(d.lastSuccess, d.created))}

@@ -20,8 +20,14 @@ const (
 	syncBatchCost = 2000
 	syncUserCost  = 10
 	// unguardedRemovals is the number of entries that may disappear at once, unless none remains.
-	unguardedRemovals = 5
+	unguardedRemovals     = 5
+	defaultRemovalPercent = 10
 )
+
+// exceedsRemovalLimit reports whether so many of all entries are lost that an administrator must decide.
+func exceedsRemovalLimit(lost, total, maxPercent int) bool {
+	return lost*100 > total*maxPercent && (lost > unguardedRemovals || lost > 1 && lost == total)
+}
 
 // ldapRun applies one snapshot of an LDAP directory.
 type ldapRun struct {
@@ -117,7 +123,7 @@ func (r *ldapRun) guardRemovals(snapshot ldapdir.Snapshot, listed map[string]boo
 	}
 	r.removals = lostUsers + lostGroups
 	isMassRemoval := func(lost, total int) bool {
-		return r.removals > r.allowedRemovals && lost*100 > total*r.directory.LDAP.MaxRemovalPercent && (lost > unguardedRemovals || lost > 1 && lost == total)
+		return r.removals > r.allowedRemovals && exceedsRemovalLimit(lost, total, r.directory.LDAP.MaxRemovalPercent)
 	}
 	if usersBlocked = isMassRemoval(lostUsers, activeUsers); usersBlocked {
 		r.blockedBy = fmt.Sprintf("%d of %d active users are no longer in the directory", lostUsers, activeUsers)

@@ -58,7 +58,7 @@ func (dc *connections) prepareLDAP(d *directoryRow, to wire.LDAPSettings) (*wire
 	}
 	d.secret, to.BindPassword = dc.secrets.Wrap(bindPasswordPurpose, d.id, []byte(to.BindPassword)), ""
 	d.clientKey, to.ClientKey = dc.secrets.Wrap(clientKeyPurpose, d.id, []byte(to.ClientKey)), ""
-	to.IntervalSeconds, to.MaxRemovalPercent = cmp.Or(to.IntervalSeconds, 60), cmp.Or(to.MaxRemovalPercent, 10)
+	to.IntervalSeconds, to.MaxRemovalPercent = cmp.Or(to.IntervalSeconds, 60), cmp.Or(to.MaxRemovalPercent, defaultRemovalPercent)
 	return &to, nil
 }
 

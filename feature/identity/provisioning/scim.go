@@ -48,6 +48,8 @@ func (h *scimServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	client := scimClient{h.core, h.provisioners, h.scans, d}
 	if err != nil {
 		err = client.translateError(r.Context(), err)
+	} else if d.tokenEnded != "" {
+		err = scim.Handler{Users: scimLeavers{refusingStore[scim.User]{client}}, Groups: refusingStore[scim.Group]{client}}.Serve(w, r)
 	} else {
 		err = scim.Handler{Users: scimUsers{client}, Groups: scimGroups{client}}.Serve(w, r)
 	}
@@ -72,8 +74,8 @@ func (h *scimServer) authenticate(r *http.Request) (d directoryRow, err error) {
 		return d, err
 	case d.Type != wire.DirectorySCIM || subtle.ConstantTimeCompare([]byte(d.secret), []byte(h.secrets.Digest(scimTokenPurpose, token))) != 1:
 		return d, core.Refuse(e, "unknown SCIM token", problem.New(http.StatusUnauthorized, "the bearer token is missing or not valid", ""))
-	case d.tokenEnded != "":
-		return d, core.Refuse(e, "SCIM token has ended", problem.New(http.StatusUnauthorized, d.tokenEnded.Error(), "an administrator must replace the directory's token"))
+	case d.tokenEnded != "" && !d.tokenEnded.IsLossOfIssuer():
+		return d, core.Refuse(e, "SCIM token has ended", problem.New(http.StatusUnauthorized, d.tokenEnded.Error(), replaceTokenHint))
 	case h.unprotected && !d.ViaAppliance:
 		return d, core.Refuse(e, "unrestricted SCIM token exposed to the appliance", problem.New(http.StatusForbidden,
 			"this token is valid only on the identity service's own listener", "the appliance has seen it, so rotate it"))

@@ -104,6 +104,10 @@ const (
 	MembershipEnded Cause = "membership-ended" // in the space that owns the room
 )
 
+// IsLossOfIssuer reports whether a credential has ended only because its issuer has left or lost a role,
+// which gives no reason to think that it was stolen.
+func (c Cause) IsLossOfIssuer() bool { return c == AccountEnded || c == RoleLost }
+
 // Error implements error with a message for the credential's bearer.
 func (c Cause) Error() string {
 	switch c {

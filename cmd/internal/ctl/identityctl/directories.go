@@ -15,6 +15,7 @@ import (
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/feature/identity/directoryflags"
 	"github.com/sotto-edge/sotto/feature/identity/optional"
+	"github.com/sotto-edge/sotto/internal/auth/grant"
 )
 
 type directoryCommands struct {
@@ -122,7 +123,9 @@ func (d directoryArg) call(c *Client, method, subpath string, out any, show func
 
 func describeDirectoryStatus(d wire.DirectoryConnection) string {
 	status := "-"
-	if d.TokenEnded != "" {
+	if grant.Cause(d.TokenEnded).IsLossOfIssuer() {
+		status = "ONLY DISABLES USERS: replace the token (" + d.TokenEnded + ")"
+	} else if d.TokenEnded != "" {
 		status = "STOPPED: replace the token (" + d.TokenEnded + ")"
 	} else if d.Running {
 		status = "running"

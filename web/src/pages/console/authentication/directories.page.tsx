@@ -21,8 +21,10 @@ const t = consoleText('authentication/directories');
 type Directory = Identity['DirectoryConnection'];
 type SyncReport = Identity['SyncReport'];
 
+const canOnlyDisable = (tokenEnded: string): boolean => tokenEnded === 'account-ended' || tokenEnded === 'role-lost';
+
 function Status({ directory: { paused, running, lastSync, tokenEnded } }: { directory: Directory }): VNode {
-  if (tokenEnded) return <Badge tone="danger">{t('stopped')}</Badge>;
+  if (tokenEnded) return <Badge tone="danger">{t(canOnlyDisable(tokenEnded) ? 'onlyDisables' : 'stopped')}</Badge>;
   if (paused || running) return <Badge>{t(paused ? 'paused' : 'running')}</Badge>;
   const outcome = lastSync?.outcome ?? 'succeeded';
   return outcome === 'succeeded' ? <Badge tone="good">{t('active')}</Badge> : <Badge tone="danger">{t(`outcome.${outcome}`)}</Badge>;
@@ -165,7 +167,7 @@ function DirectoryDetails({ id }: { id: string }): VNode {
           <PageHeader title={directory.name} description={<span class="row">{directory.type.toUpperCase()}<Status directory={directory} /></span>} back={{ href: pageLink('directories'), label: t('title') }}>
             <Actions directory={directory} />
           </PageHeader>
-          {directory.tokenEnded && <Notice tone="danger">{t('tokenEnded')}</Notice>}
+          {directory.tokenEnded && <Notice tone="danger">{t(canOnlyDisable(directory.tokenEnded) ? 'tokenLostIssuer' : 'tokenEnded')}</Notice>}
           <Stats items={[
             { label: shared('users'), value: formatNumber(directory.users) }, { label: shared('groups'), value: formatNumber(directory.groups) },
             { label: t('lastSuccess'), value: formatDateTime(directory.lastSuccess) },
