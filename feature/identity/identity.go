@@ -102,8 +102,7 @@ type Config struct {
 	TrustRoot []byte
 	// Password sets the cost and concurrency of password hashing.
 	Password password.Config
-	// PublicConsole refuses the sign-in of an administrator who has no second factor, except for 24
-	// hours after the creation of the account or a reset of its factors.
+	// PublicConsole makes administrators enroll a second factor; see factors.Grace.
 	PublicConsole bool
 	// AuditRetention is the age at which audit records are deleted, unless a legal hold covers them. [forever]
 	AuditRetention time.Duration

@@ -6,7 +6,33 @@ import (
 	"time"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/feature/identity/totp"
+	"github.com/sotto-edge/sotto/test/lab/must"
 )
+
+func (r *rig) enrollAtSignIn(name string) (device, totp.Key) {
+	r.Helper()
+	d, step := r.beginSecondStep(name)
+	key := r.parseTOTPKey(must.Get(d.EnrollTOTP(r.Context(), step.Flow))(r))
+	must.Get(d.SubmitFactor(r.Context(), wire.FactorResponse{Flow: step.Flow, Code: key.Code(r.clock.Now())}))(r)
+	return d, key
+}
+
+func TestOnlyAdministratorEnrollsAtTheFirstSignIn(t *testing.T) {
+	each(t, func(r *rig) {
+		r.publicConsole = true
+		r.open()
+		ctx := r.Context()
+		_, err := r.device().SignUp(ctx, wire.SignUp{Email: "alice@" + domain, Name: "Alice", Password: secret, Code: must.Get(r.Claim(ctx))(r)})
+		r.refused(err, http.StatusForbidden, wire.CodeSecondFactorRequired)
+
+		r.clock.advance(72 * time.Hour)
+		alice, _ := r.enrollAtSignIn("alice")
+		var own wire.Factors
+		r.do(alice, http.MethodGet, "/v1/me/factors", nil, &own)
+		r.refused(alice.Do(ctx, http.MethodDelete, "/v1/me/factors/"+own.Factors[0].ID, nil, nil), http.StatusConflict, wire.CodeLastFactor)
+	})
+}
 
 func TestPublicConsoleLimitsSignInWithoutAFactor(t *testing.T) {
 	each(t, func(r *rig) {
@@ -20,7 +46,7 @@ func TestPublicConsoleLimitsSignInWithoutAFactor(t *testing.T) {
 		}
 		r.publicConsole = true
 		r.open()
-		key, _ := r.addTOTP(r.acceptCode("alice", ""))
+		_, key := r.enrollAtSignIn("alice")
 
 		r.clock.advance(25 * time.Hour)
 		r.acceptCode("alice", key.Code(r.clock.Now()))
@@ -30,7 +56,9 @@ func TestPublicConsoleLimitsSignInWithoutAFactor(t *testing.T) {
 			if w := r.operator(http.MethodDelete, "/v1/users/"+bob.User.ID+"/factors", ""); w.Code != http.StatusNoContent {
 				r.Fatalf("%d %s", w.Code, w.Body)
 			}
-			r.acceptCode("bob", "")
+			if _, step := r.beginSecondStep("bob"); !step.Enroll {
+				r.Errorf("after a reset: %+v", step)
+			}
 		}
 
 		r.clock.advance(25 * time.Hour)

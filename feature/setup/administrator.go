@@ -54,7 +54,11 @@ func createAdministrator(ctx context.Context, p *plan) (link string, err error) 
 		return "", err
 	}
 	account := wire.SignUp{Email: p.Email, Name: p.Name, Password: p.password, Code: organization.Claim, DeviceName: "sotto setup"}
-	if _, err := device.SignUp(ctx, account); err != nil {
+	_, err = device.SignUp(ctx, account)
+	if refusal, ok := errors.AsType[*identity.Error](err); ok && refusal.Code == wire.CodeSecondFactorRequired {
+		p.report("Administrator", "%s, who adds a second factor at the first sign-in", p.Email)
+		return "", nil
+	} else if err != nil {
 		return "", err
 	}
 	p.report("Administrator", "%s", p.Email)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -13,10 +14,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/messaging"
 	"github.com/sotto-edge/sotto/control/identity/wire"
+	"github.com/sotto-edge/sotto/feature/identity/totp"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/suite"
 )
@@ -46,12 +49,32 @@ func (d *drill) connectUser(t *testing.T, name, code string) *messaging.Client {
 		} else {
 			_, err = c.SignUp(ctx, wire.SignUp{Email: name + "@" + domain, Name: name, Password: password, Code: code})
 		}
+		if refusal, ok := errors.AsType[*identity.Error](err); ok && refusal.Code == wire.CodeSecondFactorRequired {
+			return enrollAuthenticator(ctx, c, name)
+		}
 		return err
 	}
 	cfg := messaging.Config{URL: "https://" + hostName, Transport: d.getServer(t).httpClient().Transport, SignIn: signIn}
 	c := must.Get(messaging.Connect(must.Context(t), cfg))(t)
 	t.Cleanup(func() { _ = c.Close() })
 	return c
+}
+
+// enrollAuthenticator completes the first sign-in of a user of the public console.
+func enrollAuthenticator(ctx context.Context, c *identity.Client, name string) error {
+	step, err := c.BeginSignIn(ctx, wire.SignIn{Email: name + "@" + domain, Password: password})
+	if err != nil {
+		return err
+	}
+	offer, err := c.EnrollTOTP(ctx, step.SecondFactor.Flow)
+	if err != nil {
+		return err
+	}
+	key, err := totp.ParseKey(offer.Secret)
+	if err == nil {
+		_, err = c.SubmitFactor(ctx, wire.FactorResponse{Flow: offer.Flow, Code: key.Code(time.Now())})
+	}
+	return err
 }
 
 // inviteUser signs a user up with the code in the invitation's mail.

@@ -1,9 +1,11 @@
 package operationstest
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"net/http"
 	"net/url"
 	"os"
@@ -77,6 +79,31 @@ func TestSetupWithoutSystemd(t *testing.T) {
 		services, _ := ann.Services().List(t.Context()) // the appliance may not know the token's key yet
 		return slices.Contains(services, "search")
 	})
+}
+
+func TestSetupWithPublicConsoleLeadsToEnrollment(t *testing.T) {
+	t.Parallel()
+	const password = "lamp violin thursday gravel"
+	dir, host := lab.TempDir(t), lab.ReserveAddress(t)
+	must.Succeed(t, os.Chmod(dir, 0o755))
+	config := "--config=" + dir + "/sotto.toml"
+	must.Get(lab.RunCombined(t, "setup", "ann@example.org", config, "--host", host, "--data", dir+"/data", "--backup-to", dir+"/backups", "--public-console",
+		"--password-file", lab.WriteFile(t, "password", password), "--set", "server.admin_listen="+lab.ReserveAddress(t)))(t)
+	lab.StartProcess(t, nil, lab.Command(t, "serve", config))
+
+	var step wire.SignInStep
+	cfg := messaging.Config{URL: "https://" + host, Transport: &http.Transport{TLSClientConfig: appliancelab.InsecureTLS()}}
+	cfg.SignIn = func(ctx context.Context, c *identity.Client) (err error) {
+		step, err = c.BeginSignIn(ctx, wire.SignIn{Email: "ann@example.org", Password: password})
+		return cmp.Or(err, errors.New("the test needs no session"))
+	}
+	must.WaitFor(t, "the first step of a sign-in", func() bool {
+		_, _ = messaging.Connect(must.Context(t), cfg) // SignIn always fails
+		return step.Session != nil || step.SecondFactor != nil
+	})
+	if step.SecondFactor == nil || !step.SecondFactor.Enroll {
+		t.Error("the first sign-in enrolls no second factor")
+	}
 }
 
 func TestInstallPageLeadsToConsole(t *testing.T) {

@@ -80,7 +80,7 @@ func (f *Challenges) Begin(tx *store.Tx, proof Authentication) (*wire.SecondFact
 		step.Methods = append(step.Methods, wire.MethodRecovery)
 	} else if err := f.store.grace.checkSignIn(tx, set.account); err != nil {
 		return nil, err
-	} else if required, err := core.IsFactorRequired(tx, set.account); err != nil || !required {
+	} else if required, err := set.isRequired(); err != nil || !required {
 		return nil, err
 	}
 	begun, err := f.flows.Begin(tx, flow.Flow{

@@ -152,7 +152,7 @@ func (set factorSet) describe() (out wire.Factors, err error) {
 	for i, f := range set.rows {
 		out.Factors[i] = f.describe()
 	}
-	if out.Required, err = core.IsFactorRequired(set.tx, set.account); err != nil {
+	if out.Required, err = set.isRequired(); err != nil {
 		return out, err
 	}
 	if out.HasPassword, err = accounts.AcceptsPassword(set.tx, set.account); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sotto-edge/sotto/control/policy"
 	"github.com/sotto-edge/sotto/control/problem"
+	"github.com/sotto-edge/sotto/feature/identity/accounts"
 	"github.com/sotto-edge/sotto/feature/identity/core"
 	"github.com/sotto-edge/sotto/feature/identity/flow"
 	"github.com/sotto-edge/sotto/internal/storage/store"
@@ -18,9 +19,8 @@ const (
 	graceFlow   = "enrollment grace period"
 )
 
-// Grace limits the time in which an administrator of the appliance can sign in without a second factor.
-// Refusing only the enrollment would not suffice: the session could invite another administrator, or
-// add an identity provider that claims a second factor.
+// Grace makes the users of a public console enroll a second factor when they sign in. It limits the time
+// in which they can, because a thief of the password could enroll one too.
 type Grace struct {
 	Enforced bool
 	Core     *core.Core
@@ -41,11 +41,26 @@ func (g Grace) restartPeriod(tx *store.Tx, account string) error {
 	return err
 }
 
+func (g Grace) appliesTo(a core.Account) bool {
+	return g.Enforced && (core.IsPrivileged(a) && a.Organisation == g.Core.Name || slices.Contains(a.Roles, policy.Operator))
+}
+
+// isRequired reports whether the account must have a second factor.
+func (set factorSet) isRequired() (bool, error) {
+	if set.grace.appliesTo(set.account) {
+		return true, nil
+	}
+	return core.IsFactorRequired(set.tx, set.account)
+}
+
 // checkSignIn takes an account that has no second factor.
 func (g Grace) checkSignIn(tx *store.Tx, a core.Account) error {
-	usesConsole := core.IsPrivileged(a) && a.Organisation == g.Core.Name || slices.Contains(a.Roles, policy.Operator)
-	if !g.Enforced || !usesConsole || g.Core.Now().Sub(store.Time(a.Created)) < gracePeriod {
+	if !g.appliesTo(a) || g.Core.Now().Sub(store.Time(a.Created)) < gracePeriod {
 		return nil
+	}
+	// After sotto setup, the only administrator has never signed in, and has nobody to ask for a reset.
+	if only, err := accounts.IsLastAdmin(tx, a); err != nil || only && a.LastActive == 0 {
+		return err
 	}
 	_, err := g.Flows.Load(tx, graceFlow, formatGraceID(a.ID), "", new(any), new(core.Entry))
 	if !errors.As(err, new(*core.Refusal)) {

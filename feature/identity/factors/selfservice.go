@@ -184,7 +184,7 @@ func (o *SelfService) remove(set factorSet, c *core.Caller, factor string) error
 		return core.NotFound("factor")
 	}
 	if len(set.rows) == 1 {
-		if required, err := core.IsFactorRequired(set.tx, set.account); err != nil {
+		if required, err := set.isRequired(); err != nil {
 			return err
 		} else if required {
 			return core.Refuse(e, core.CauseSingleFactor, problem.Coded(http.StatusConflict, wire.CodeLastFactor, "the organisation requires a second factor, and this is your only one", "add another one first"))

@@ -23,7 +23,8 @@ let publicUrl
 
 before(async () => {
   chmodSync(backups, 0o755)
-  lab = await ConsoleLab.start({ config })
+  lab = await ConsoleLab.start({ config, claim: false })
+  await assert.rejects(lab.signUp(administrator, await lab.claimCode())) // it creates the account, but no session without a factor
   publicUrl = `${lab.server.url}/console/`
   ui = await lab.open()
 }, options)
@@ -51,14 +52,11 @@ test('at the public name, an administrator needs a second factor', options, asyn
   await ui.see('.callout', 'no administrative role')
   await ui.press('sign-out')
   await ui.enterPassword(administrator)
-  await ui.see('.callout', 'needs a second factor')
-  await ui.review('needs-factor')
-  await ui.press(await ui.see('a', 'Open your account page'))
-  await ui.action('add-totp').click()
+  await ui.see('.factor-step', 'requires a second step')
+  await ui.press('add-totp')
   await ui.fill({ 'totp-code': totp(await readTotpKey(ui)) })
   await ui.page.keyboard.press('Enter')
   await ui.press('codes-saved')
-  await ui.page.goto(publicUrl)
   await ui.see('.workspace')
 })
 
