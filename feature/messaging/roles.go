@@ -48,6 +48,11 @@ func registerRoles(m *Messaging, service *spaces.Service) {
 	}}
 	m.cfg.Metrics.ExposeJob(job)
 	m.AddTask("moderators", job.Run)
+	bots := &periodic.Job{Name: "stranded_bots", Interval: 10 * time.Minute, FirstDelay: 10 * time.Second, Do: service.Spaces.RemoveStrandedBots, OnError: func(err error) {
+		m.cfg.Log.Warn("removing the bots of former members failed", "err", err)
+	}}
+	m.cfg.Metrics.ExposeJob(bots)
+	m.AddTask("stranded bots", bots.Run)
 }
 
 // newChallenge is unpredictable, so that a moderator cannot keep a ticket for a later epoch.

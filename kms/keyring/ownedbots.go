@@ -54,12 +54,21 @@ func (k *Keyring) removeOwnedBots(tx *store.Tx, who wire.Caller, r *resourceRow,
 	}
 	e := k.entry(who, "member.remove", wire.URI{})
 	e.Resource = k.uri(wire.Resources, r.id).String()
-	bots, err := space.ListOwnedBots(k.BotOwners, remaining, removed)
-	if err != nil {
+	bots, err := space.ListOwnedBots(k.BotOwners, remaining, nameActor(who, e), removed)
+	if errors.Is(err, membership.ErrBotOwner) {
+		return refuse(e, wire.Refuse(wire.StatusForbidden, "bot_owner: "+err.Error()), "the owner of the moderating bot")
+	} else if err != nil {
 		return refuse(e, wire.Refuse(wire.StatusUnavailable, err.Error()+"; try again"), err.Error())
 	} else if len(bots) == 0 {
 		return nil
 	}
+	return k.dropBots(tx, who, r, bots...)
+}
+
+// dropBots removes bots that follow their owners, and rotates the key.
+func (k *Keyring) dropBots(tx *store.Tx, who wire.Caller, r *resourceRow, bots ...string) error {
+	e := k.entry(who, "member.remove", wire.URI{})
+	e.Resource = k.uri(wire.Resources, r.id).String()
 	for _, bot := range bots {
 		_, presentErr := tx.Exec(dropSubject, r.id, bot)
 		_, suspendedErr := tx.Exec(dropLeaver, bot, r.id)

@@ -26,6 +26,38 @@ func (ownersByName) FindOwner(bot string) (string, error) {
 	return strings.TrimPrefix(bot, "b_"), nil
 }
 
+func TestStrandedBotsAreRemoved(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		r, ctx, alice, bot := start(t, e.Fresh(t), nil), t.Context(), user("alice"), user("b_bob")
+		roster := keyring.Roster{Keyring: r.Keyring, Actor: "identity-service"}
+		strand := func(creator, remover wire.Caller, others ...string) wire.Resource { // without BotOwners, as version 1.2.0 did
+			space := r.space(creator, wire.NewResource{AuthIDs: append(others, "bob")})
+			i := slices.IndexFunc(space.Authorizations, func(a wire.Authorization) bool { return a.AuthID == "bob" })
+			_, _, err := r.Deauthorize(ctx, remover, space.Authorizations[i].URI)
+			must.Succeed(t, err)
+			return space
+		}
+		invited, created := strand(alice, alice, "b_bob", "b_outsider"), strand(bot, alice, "alice")
+		left, addedLater, returned := strand(bot, user("bob"), "alice"), strand(alice, alice), strand(alice, alice, "b_bob")
+		must.Get(r.Authorize(ctx, alice, addedLater.URI, []string{"b_bob"}, wire.Participant))(t)
+		must.Get(r.Authorize(ctx, alice, returned.URI, []string{"bob"}, wire.Participant))(t)
+		before := must.Get(r.Resource(ctx, bot, invited.URI, wire.URI{}))(t).Current
+
+		r.BotOwners = ownersByName{}
+		must.Succeed(t, roster.SuspendAccount(ctx, "bob@"+host), roster.RemoveStrandedBots(ctx))
+		for _, space := range []wire.Resource{invited, created} {
+			r.refused(wire.StatusForbidden, bot, space.Current)
+		}
+		for _, space := range []wire.Resource{left, addedLater, returned} {
+			r.key(bot, space.Current)
+		}
+		if must.Get(r.Resource(ctx, user("b_outsider"), invited.URI, wire.URI{}))(t).Current == before {
+			t.Error("the removed bot has the current key")
+		}
+		r.whole(ctx)
+	})
+}
+
 func TestBotsLeaveWithTheirOwner(t *testing.T) {
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		r, ctx, alice := start(t, e.Fresh(t), nil), t.Context(), user("alice")
@@ -74,7 +106,11 @@ func TestBotsLeaveWithTheirOwner(t *testing.T) {
 
 		// The bot that created a space stays only while no person moderates it.
 		alone := r.space(user("b_bob"), wire.NewResource{AuthIDs: []string{"alice", "bob"}})
-		must.Succeed(t, removeBob(alice, alone))
+		if got := status(t, removeBob(alice, alone)); got != wire.StatusForbidden {
+			t.Errorf("a participant removes the owner of the only moderator: status %d", got)
+		}
+		r.key(user("bob"), alone.Current)
+		must.Succeed(t, removeBob(user("bob"), alone), roster.RemoveStrandedBots(ctx))
 		r.key(user("b_bob"), alone.Current)
 		shared := r.space(user("b_bob"), wire.NewResource{AuthIDs: []string{"bob"}, ModeratorIDs: []string{"alice"}})
 		must.Succeed(t, removeBob(alice, shared))

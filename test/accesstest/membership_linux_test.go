@@ -50,6 +50,10 @@ func checkBotLeavesWithItsOwner(t *testing.T, moderator, other, bot, owner *spac
 	must.Succeed(t, members.Remove(ctx, other.Account()))
 	must.Succeed(t, bot.fetchKey(group.Current))
 	must.Succeed(t, bot.callAppliance(http.MethodGet, path, nil, nil))
+
+	// The bot could add its owner again to a group that it alone moderates.
+	bots := bot.createUnmarked(wire.Group, false, owner, other)
+	other.expectBothRefuse(bots, owner, roleRemoved, "owns the bot")
 }
 
 func checkBotRules(t *testing.T, moderator, bot, owner *spaceUser) {

@@ -219,7 +219,7 @@ var metricSections = []struct{ prefix, title, note string }{
 	{"serve sotto_", "Server", ""},
 	{"serve sotto_backup_", "Backups", "Present if `backup.to` is set. `place` is the position of the destination in that list, from 1."},
 	{"serve sotto_job_", "Periodic jobs", "`task` is `usage_flush` (every minute), `message_retention` and `held_bots` (every hour and every minute, if messaging is on),\n" +
-		"`moderators` and `contact_groups` (every hour and every 30 seconds, likewise),\n" +
+		"`moderators`, `stranded_bots` and `contact_groups` (every hour, 10 minutes and 30 seconds, likewise),\n" +
 		"`grant_purge` (every hour), `admin_token_grants` (every minute), `history_retention` (every 10 minutes),\n" +
 		"`recording_retention` (if recording is on), `recording_upload` (if `recording.bucket` is set) and, on the members of a\n" +
 		"cluster, `shared_state_purge` (every minute) and `node_certificate_renewal` (an hourly check). A KMS on\n" +

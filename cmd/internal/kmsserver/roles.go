@@ -33,3 +33,11 @@ func newModeratorJob(keys *keyring.Keyring, log *slog.Logger) *periodic.Job {
 		OnError: func(err error) { log.Warn("appointing missing moderators failed", "err", err) },
 	}
 }
+
+func newStrandedBotJob(keys *keyring.Keyring, log *slog.Logger) *periodic.Job {
+	return &periodic.Job{
+		Name: "stranded_bots", Interval: 10 * time.Minute, FirstDelay: 10 * time.Second,
+		Do:      keyring.Roster{Keyring: keys, Actor: "identity-service"}.RemoveStrandedBots,
+		OnError: func(err error) { log.Warn("removing the bots of former members failed", "err", err) },
+	}
+}

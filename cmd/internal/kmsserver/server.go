@@ -254,6 +254,9 @@ func (c Config) start(ctx context.Context, p *service.Process, instance enrollme
 		group.Go("directory groups", members.Groups.Run)
 		obs.Expose(metrics, "sotto_kms_groups", members.Groups.Stats)
 		group.Go("leavers", members.Reconciler.Run)
+		bots := newStrandedBotJob(keys, log)
+		metrics.ExposeJob(bots)
+		group.Go("stranded bots", bots.Run)
 		obs.Expose(metrics, "sotto_kms_leavers", func() (leaver.Stats, error) { return members.Reconciler.Stats(), nil })
 	}
 	getArchiving := c.startJobs(p, metrics, rotation.Schedule{Ledger: ledger, Barrier: barrier, Days: c.RotationDays}, candidates)

@@ -142,7 +142,7 @@ func (r *roster) applyGroupChange(add, remove []string) (added []string, _ error
 	if err := r.removeWithoutDeparture(remove); err != nil {
 		return nil, err
 	}
-	if err := r.removeOwnedBots(); err != nil {
+	if err := r.removeOwnedBots(""); err != nil {
 		return nil, err
 	}
 	joiners := make([]wire.Member, len(add))

@@ -126,7 +126,11 @@ func (m Members) Change(ctx context.Context, actor, id string, in wire.MemberCha
 		if err := r.remove(in.Remove); err != nil {
 			return err
 		}
-		if err := r.removeOwnedBots(); err != nil {
+		requester := actor
+		if in.IsRepair() { // it copies what the KMS has allowed
+			requester = ""
+		}
+		if err := r.removeOwnedBots(requester); err != nil {
 			return err
 		}
 		if err := r.checkPromotions(added, in.IsRepair()); err != nil {

@@ -2,6 +2,7 @@ package spaces
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/sotto-edge/sotto/client/messaging/wire"
@@ -36,7 +37,8 @@ func (c *Config) refreshBotOwners(ctx context.Context, space string) error {
 }
 
 // removeOwnedBots removes the bots of the members that the change has removed so far, as the KMS does.
-func (r *roster) removeOwnedBots() error {
+// The requester is that of membership.Space.ListOwnedBots.
+func (r *roster) removeOwnedBots(requester string) error {
 	t, removed := r.t, slices.Concat(r.left, r.removedLeavers)
 	if t.cfg.BotOwners == nil || len(removed) == 0 {
 		return nil
@@ -49,7 +51,9 @@ func (r *roster) removeOwnedBots() error {
 	if err != nil {
 		return err
 	}
-	if r.ownedBots, err = rules.ListOwnedBots(t.cfg.BotOwners, remaining, removed); err != nil {
+	if r.ownedBots, err = rules.ListOwnedBots(t.cfg.BotOwners, remaining, requester, removed); errors.Is(err, membership.ErrBotOwner) {
+		return wire.Errorf(wire.CodeForbidden, "%v", err)
+	} else if err != nil {
 		return wire.Errorf(wire.CodeUnavailable, "%v; repeat the request", err)
 	}
 	return r.removeWithoutDeparture(r.ownedBots)

@@ -22,8 +22,9 @@ func (ownersByName) FindOwner(bot string) (string, error) {
 	return "u_" + strings.Replace(bot[2:], "bot@", "@", 1), nil
 }
 
+const bobsBot = "b_bobbot@example.org"
+
 func TestBotsLeaveWithTheirOwner(t *testing.T) {
-	const bobsBot = "b_bobbot@example.org"
 	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
 		database, ctx := e.Open(t, spaces.Domain), t.Context()
 		f := &groupFixture{fixture: fixture{t, spaces.New(spaces.Config{Database: database, BotOwners: ownersByName{}})}}
@@ -58,5 +59,32 @@ func TestBotsLeaveWithTheirOwner(t *testing.T) {
 			f.expect(remove(), "")
 			f.expectMembers("alice* alicebot outsiderbot")
 		}
+	})
+}
+
+func TestOwnerOfTheModeratingBotIsNotRemoved(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		ctx, removal := t.Context(), wire.MemberChange{Remove: []string{bob}}
+		f := &groupFixture{fixture: fixture{t, spaces.New(spaces.Config{Database: e.Open(t, spaces.Domain), BotOwners: ownersByName{}})}}
+		must.Get(f.Spaces.Create(ctx, bobsBot, wire.NewSpace{ID: group, Kind: wire.Group, Members: participants(alice, bob)}))(t)
+		f.expect(f.Members.Change(ctx, alice, group, removal), wire.CodeForbidden)
+		f.expectMembers("alice bob bobbot*")
+		must.Succeed(t, f.Members.Change(ctx, bob, group, removal), f.Spaces.RemoveStrandedBots(ctx))
+		f.expectMembers("alice bobbot*")
+	})
+}
+
+func TestStrandedBotsAreRemoved(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		database, ctx := e.Open(t, spaces.Domain), t.Context()
+		earlier := spaces.New(spaces.Config{Database: database}) // it knows no owners, like version 1.2.0
+		f := &groupFixture{fixture: fixture{t, spaces.New(spaces.Config{Database: database, BotOwners: ownersByName{}})}}
+		must.Get(f.Spaces.Create(ctx, bobsBot, wire.NewSpace{ID: group, Kind: wire.Group, Members: participants(alice, bob, "b_outsiderbot@example.org")}))(t)
+		must.Succeed(t, earlier.Members.Change(ctx, alice, group, wire.MemberChange{Remove: []string{bob}}))
+		must.Succeed(t, f.Spaces.RemoveStrandedBots(ctx))
+		f.expectMembers("alice* outsiderbot")
+
+		must.Succeed(t, f.Members.Change(ctx, alice, group, wire.MemberChange{Add: participants(bobsBot)}), f.Spaces.RemoveStrandedBots(ctx))
+		f.expectMembers("alice* bobbot outsiderbot")
 	})
 }

@@ -135,7 +135,7 @@ test('a session takes a fresh token, and begins again when the service says so',
   expect(service.connections.length).toBe(2);
 });
 
-test.each(['daily_limit', 'unknown_account', 'account_gone'])('the message of %s does not repeat the code', async (code) => {
+test.each(['daily_limit', 'unknown_account', 'account_gone', 'bot_owner'])('the message of %s does not repeat the code', async (code) => {
   const { kms } = await between({ status: 400, reason: `${code}: refused: u_bob` });
   await expect(kms.key(key)).rejects.toMatchObject({ code, message: 'refused: u_bob' });
 });

@@ -285,7 +285,7 @@ function accepted(answer: Answer): Answer {
   const status = Number(answer['status']);
   if (status < 400) return answer;
   const reason = String(answer['reason'] ?? '');
-  const [prefix = '', code] = /^(daily_limit|unknown_account|account_gone): /.exec(reason) ?? [];
+  const [prefix = '', code] = /^(daily_limit|unknown_account|account_gone|bot_owner): /.exec(reason) ?? [];
   throw new Failure(code ?? codes[status] ?? 'internal', reason.slice(prefix.length));
 }
 
