@@ -150,12 +150,15 @@ func TestPodman(t *testing.T) {
 	g.runDeployment("edge", "podman", "sotto-edge", func(d deployment) {
 		d.startContainer(removeLine(readBlock(d.t, "operate/containers.md", "SOTTO_KMS_DOMAIN"), "SOTTO_KMS_DOMAIN"), readBlock(d.t, "operate/containers.md", "--entrypoint"))
 		d.expectKernelMedia(d.awaitCertificate("443").holdMeeting(d.readOwnerToken()))
+		d.follow("podman exec sotto-edge sotto-edge backup; ls backups/core/*.age")
 	})
 	g.runDeployment("sotto", "podman", "sotto", func(d deployment) {
 		d.startContainer(readBlock(d.t, "operate/containers.md", "SOTTO_KMS_DOMAIN"), "")
 		d.awaitCertificate("443")
 		d.expectConsole()
 		d.await("podman logs sotto 2>&1", "sotto ctl organisations list", "sotto kms setup-code")
+		must.Succeed(d.t, contains(d.follow("podman exec sotto sotto backup"), "recordings"))
+		must.Succeed(d.t, contains(d.paste(readBlock(d.t, "operate/containers.md", "podman exec -i"), d.backupKey.String()), "/backups"))
 	})
 }
 

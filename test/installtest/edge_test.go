@@ -244,6 +244,6 @@ func TestChartRunsEdge(t *testing.T) {
 	held.expectMedia()
 	held.leave()
 
-	out, _ := tryRun(exec.Command(helm, "template", "sotto", chart, "--set=program=sotto-edge,url=https://a,domain=a,image.repository=a"))
+	out, _ := tryRun(exec.Command(helm, "template", "sotto", chart, "--set=program=sotto-edge,url=https://a,domain=a,image.repository=a,backup.enabled=false"))
 	must.Succeed(t, contains(out, "set accounts=false"))
 }

@@ -19,6 +19,8 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/sotto-edge/sotto/test/lab"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
@@ -32,10 +34,14 @@ const (
 	zoneLabel = "topology.kubernetes.io/zone"
 )
 
-// renderChart lints the chart with the given values, and returns its objects.
+// renderChart lints the chart with the given values, and returns its objects. Unless they say otherwise, it
+// declines backups.
 func renderChart(t *testing.T, host, values string) map[string]object {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "values.yaml")
+	if !strings.HasPrefix(values, "backup:") {
+		values = "backup: {enabled: false}\n" + values
+	}
 	writeFile(t, file, "url: https://"+host+"\ndomain: "+domain+"\nimage: {repository: sotto}\n"+values, 0o644)
 	run(t, helm, "lint", "--strict", chart, "--values", file)
 	return parseObjects(t, run(t, helm, "template", "sotto", chart, "--values", file))
@@ -45,17 +51,20 @@ func TestChartConfiguration(t *testing.T) {
 	binary := filepath.Join(unpackTarball(t, "helm"), "sotto")
 	run(t, helm, "lint", chart)
 	const publicName = "meet.sotto-example.org" // ACME refuses reserved names; nothing connects to it
+	backupKey, credentials := must.Get(age.GenerateX25519Identity())(t).Recipient().String(), filepath.Join(t.TempDir(), "credentials")
+	writeFile(t, credentials, "id:secret", 0o600)
 	for values, want := range map[string]string{
 		"":                        `mode = "on"`,
 		"tls: {secretName: meet}": "/run/tls/tls.crt",
 		"accounts: false":         `domain = ""`,
+		"backup: {key: " + backupKey + ", to: 'https://s3.example.net/b'}":                                                       "recordings = true",
 		"content: {enabled: true}\ninbound: {enabled: true, smtp: true, url: 'https://hooks.example.org', tlsSecretName: hooks}": "/run/content/token\"\ninbound_token_file",
 		`core: {port: 9443, config: {media: {max_sessions: 1000000}, log: {level: warn},
 		  turn: {enabled: true, realms: [{name: "a'b", serves: [turn.example.org]}]}}}`: "max_sessions = 1000000",
 	} {
 		file := filepath.Join(t.TempDir(), "sotto.toml")
 		config := renderChart(t, publicName, strings.ReplaceAll(values, "\t", ""))["ConfigMap/sotto-core"].Data["sotto.toml"]
-		writeFile(t, file, config, 0o644)
+		writeFile(t, file, strings.ReplaceAll(config, "/run/secret/backup-credentials", credentials), 0o644)
 		must.Succeed(t, contains(config, want))
 		run(t, binary, "config", "check", "-offline", file)
 	}

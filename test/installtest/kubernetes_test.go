@@ -99,7 +99,7 @@ func TestChartOnAPIServer(t *testing.T) {
 	suite.RequireCommit(t, releasedChart)
 	k := startControlPlane(t)
 	run(t, "sh", "-ec", "git -C "+checkout+" archive "+releasedChart+" deploy/helm | tar -xC "+k.dir)
-	const required = "--set=url=https://" + hostName + ",domain=" + domain + ",image.repository=sotto"
+	const required = "--set=url=https://" + hostName + ",domain=" + domain + ",image.repository=sotto,backup.enabled=false"
 	const services = "--set=sip.enabled=true,content.enabled=true,recorder.enabled=true,captions.enabled=true,streaming.enabled=true,streaming.image=ffmpeg"
 	const own = "--set=storageClass=fast,core.storage=20Gi,core.resources.limits.cpu=200m"
 

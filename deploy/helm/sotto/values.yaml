@@ -1,4 +1,4 @@
-# See docs/operate/kubernetes.md. url and image.repository are required, and domain unless accounts are off.
+# See docs/operate/kubernetes.md. url, image.repository and backup are required, and domain unless accounts are off.
 
 url: ""      # such as https://meet.example.org
 domain: ""   # of your users' email addresses; it cannot be changed later
@@ -10,6 +10,14 @@ image:
   tag: ""    # default: the chart's appVersion
   pullPolicy: IfNotPresent
   pullSecrets: []
+
+# Hourly backups of core, kms, identity and sip. The Secret of each needs a file backup-credentials with
+# the bucket's ID:SECRET. A component with a destination in its own config, args or env keeps that.
+backup:
+  enabled: true   # false declines backups
+  key: ""         # a public key (age1…) from age-keygen
+  to: ""          # such as https://s3.example.net/backups/sotto
+  keepDays: 21
 
 tls:
   secretName: ""     # a kubernetes.io/tls Secret for url; empty: ACME
@@ -57,7 +65,7 @@ accounts: true   # false: no key service and no identity service
 
 kms:
   replicas: 2
-  args: []   # further flags of `sotto kms serve`, such as --backup-to
+  args: []   # further flags of `sotto kms serve`
   env: []
   storage: 2Gi
   resources: {}   # empty: requests of 100m and 256Mi

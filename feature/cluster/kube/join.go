@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/sharedstate"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/internal/system/run"
 )
 
@@ -28,6 +30,8 @@ const (
 	// databaseTimeout limits how long an outage of the database delays the start of a member.
 	databaseTimeout = 10 * time.Second
 )
+
+var errRestoring = errors.New("a restore is unfinished: if it has stopped, repeat `sotto restore` in this container")
 
 var errEarlierKey = errors.New("the join key is refused, because an earlier cluster has used it: put a new one into the Secret, and restart this pod")
 
@@ -48,7 +52,7 @@ type Joiner struct {
 }
 
 // Await returns once the data directory belongs to a cluster, whether through the join key or through
-// an operator's command.
+// an operator's command. It waits for a restore to finish, which would otherwise end with the container.
 func (j Joiner) Await(ctx context.Context) error {
 	backoff, reported, isNew := run.Backoff{Shortest: pollInterval, Longest: 10 * time.Second}, "", false
 	report := func(err error) {
@@ -57,8 +61,12 @@ func (j Joiner) Await(ctx context.Context) error {
 			fmt.Fprintln(j.Out, "Waiting:", reported)
 		}
 	}
-	for ; !pki.Exists(datadir.Cluster(j.DataDir)); isNew = true {
-		err := j.tryJoin(ctx)
+	// A restore creates its marker before the cluster's files, so the order of these checks matters.
+	for ; !pki.Exists(datadir.Cluster(j.DataDir)) || j.isRestoring(); isNew = true {
+		err := errRestoring
+		if !j.isRestoring() {
+			err = j.tryJoin(ctx)
+		}
 		if report(err); err != nil && !backoff.Wait(ctx, 0) {
 			return ctx.Err()
 		}
@@ -76,6 +84,11 @@ func (j Joiner) Await(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
+}
+
+func (j Joiner) isRestoring() bool {
+	_, err := os.Lstat(lossmarker.Marker{Dir: j.DataDir}.LocateRestore())
+	return err == nil
 }
 
 func (j Joiner) storeConfig() store.Config {

@@ -5,12 +5,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/sotto-edge/sotto/control/activity"
 	"github.com/sotto-edge/sotto/feature/cluster/join"
 	"github.com/sotto-edge/sotto/feature/cluster/pki"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/store"
+	"github.com/sotto-edge/sotto/internal/storage/store/lossmarker"
 	"github.com/sotto-edge/sotto/test/lab/must"
 	"github.com/sotto-edge/sotto/test/lab/storetest"
 )
@@ -65,4 +68,21 @@ func TestNewClusterRefusesTheKeyOfTheEarlierOne(t *testing.T) {
 	}
 	j.Config.Store.Database = "postgres://sotto@/sotto?host=" + t.TempDir() // no server has its socket there
 	start("b", true)
+}
+
+func TestJoinerWaitsForARestore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := Joiner{KeyFile: filepath.Join(t.TempDir(), "join-key"), Out: new(strings.Builder)}
+		j.DataDir = t.TempDir()
+		marker, dir := lossmarker.Marker{Dir: j.DataDir}.LocateRestore(), datadir.Cluster(j.DataDir)
+		must.Succeed(t, os.WriteFile(marker, nil, 0o600), os.Mkdir(dir, 0o700))
+		must.Succeed(t, must.Get(pki.NewIdentity(must.Get(pki.NewAuthority())(t), "core-0", pki.NewKey()))(t).Save(dir))
+		done := make(chan error, 1)
+		go func() { done <- j.Await(t.Context()) }()
+		if <-time.After(time.Minute); len(done) > 0 {
+			t.Fatal("the container ends during the restore")
+		}
+		must.Succeed(t, os.Remove(marker))
+		must.Succeed(t, <-done)
+	})
 }

@@ -189,6 +189,25 @@ spec:
     matchLabels: {{- include "sotto.selector" . | nindent 6 }}
 {{- end }}
 
+{{/* The keys of the table [backup] that the chart sets for a component, as JSON. It may have none. */}}
+{{- define "sotto.backup" -}}
+{{- $backup := (first .).Values.backup | default dict }}
+{{- $values := get (first .).Values (last .) }}
+{{- $hasOwn := or (dig "backup" "to" "" ($values.config | default dict)) (regexMatch "-backup-to|SOTTO_BACKUP_TO" (toJson (list $values.args $values.env))) }}
+{{- if or $hasOwn (eq (toString $backup.enabled) "false") -}}
+{}
+{{- else }}
+{{- if not (and $backup.key $backup.to) }}
+{{- fail (printf "set backup.key and backup.to, or backup.enabled=false: %s would have no backups" (last .)) }}
+{{- else if not (hasPrefix "age1" (toString $backup.key)) }}
+{{- fail "set backup.key to one public key (age1…), as age-keygen prints it" }}
+{{- else if not (regexMatch "^https://[^/@]+/[^/?]" (toString $backup.to)) }}
+{{- fail "set backup.to to https://HOST/BUCKET/PREFIX: the pods share no directory" }}
+{{- end }}
+{{- dict "keys" (list $backup.key) "to" (list $backup.to) "credentials_file" "/run/secret/backup-credentials" "keep_days" (int ($backup.keepDays | default 21)) | toJson }}
+{{- end }}
+{{- end }}
+
 {{/* A TOML value. Helm's toToml writes every number of a values file as a float. */}}
 {{- define "sotto.toml" -}}
 {{- if kindIs "map" . -}}
@@ -233,6 +252,10 @@ spec:
 {{- end }}
 {{- if include "sotto.enabled" (list . "recorder") }}
 {{- $_ := set $config "recording" (dict "enabled" true "connector_token_file" "/run/recorder/token") }}
+{{- end }}
+{{- with include "sotto.backup" (list . "core") | fromJson }}
+{{- $_ := set $config "backup" . }}
+{{- if eq (include "sotto.program" $) "sotto" }}{{ $_ := set . "recordings" true }}{{ end }}
 {{- end }}
 {{- include "sotto.tables" (mergeOverwrite $config (deepCopy $core.config)) }}
 {{- end }}

@@ -6,6 +6,7 @@
 {{- $config := dict (last .) $own "kms" (dict "domain" "") }}
 {{- if $root.Values.tls.privateCA }}{{ $_ := set $own "server_ca_file" "/run/ca/ca.crt" }}{{ end }}
 {{- if eq (last .) "sip" }}{{ $_ := merge $own (dict "database_file" "/run/secret/database" "secret_key_file" "/run/secret/secret-key") }}{{ end }}
+{{- if eq (last .) "sip" }}{{ with include "sotto.backup" . | fromJson }}{{ $_ := set $config "backup" . }}{{ end }}{{ end }}
 {{- if $root.Values.accounts }}{{ $_ := set $config "kms" (dict "domain" (include "sotto.domain" $root) "roots_file" "/run/roots/kms.crt") }}{{ end }}
 {{- with and (include "sotto.usesHostNetwork" .) (include "sotto.stunServer" $root) }}{{ $_ := set $config "media" (dict "public_addresses" (list .)) }}{{ end }}
 {{- include "sotto.tables" (mergeOverwrite $config (deepCopy ((get $root.Values (last .)).config | default dict))) }}

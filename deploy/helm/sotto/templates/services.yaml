@@ -89,6 +89,12 @@ spec:
             {{- else if not $ownToken }}
             - --verifier-token-file=/run/memory/verifier-token
             {{- end }}
+            {{- with include "sotto.backup" $component | fromJson }}
+            - {{ print "--backup-key=" (first .keys) | quote }}
+            - {{ print "--backup-to=" (first .to) | quote }}
+            - --backup-credentials={{ .credentials_file }}
+            - --backup-keep={{ mul 24 (int .keep_days) }}h
+            {{- end }}
             {{- range $values.args }}
             - {{ quote . }}
             {{- end }}
