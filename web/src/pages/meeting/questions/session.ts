@@ -4,11 +4,14 @@
 import { useLayoutEffect, useMemo } from 'preact/hooks';
 import { isViewerLink } from '../../../lib/e2ee/viewerleaf';
 import { isViewerLinkId } from '../../../lib/e2ee/viewersecret';
+import { findParticipant } from '../../../lib/meeting/rows';
 import type { State } from '../../../lib/meeting/state';
 import { QuestionBoard } from '../../../lib/questions/board';
 import type { MemberContext } from '../../../lib/questions/context';
 import { QuestionInbox } from '../../../lib/questions/inbox';
 import { eraseKeys, keyLifetimeMs } from '../../../lib/questions/keystore';
+import type { QuestionKeys } from '../../../lib/questions/keystore';
+import { readTab, writeTab } from '../../../lib/settings';
 import type { ServerEvent } from '../../../lib/wire';
 import { Signal } from '../../../ui/signal';
 import type { ControllerContext } from '../context';
@@ -56,24 +59,34 @@ export function useQuestionSession(app: ControllerContext, state: State): void {
   useKeyErasure(app, state, link);
 }
 
-function useKeyErasure(app: ControllerContext, { room, role, link: connection }: State, link: string): void {
+/** All tabs of a browser share the stored keys, so only a tab that has been a host of the room erases them. */
+function useKeyErasure(app: ControllerContext, { room, role, link: connection, people, me }: State, link: string): void {
+  const hostedKey = `token.hosted.${room}`;
+  const isOnStage = findParticipant(people, me)?.onStage === true; // such a tab may be a duplicate of a host's, with its storage
+  const erase = (matches?: (keys: QuestionKeys) => boolean): void => {
+    if (readTab(hostedKey)) void eraseKeys(room, matches);
+  };
+  useLayoutEffect(() => {
+    if (role === 'host' || isOnStage) writeTab(hostedKey, isOnStage ? '' : '1');
+  }, [hostedKey, role, isOnStage]);
+
   useLayoutEffect(() => {
     const handleEvent = (event: ServerEvent): void => {
-      if (event.type === 'left' && isViewerLinkId(event.participant)) void eraseKeys(room, (keys) => keys.link === event.participant);
+      if (event.type === 'left' && isViewerLinkId(event.participant)) erase((keys) => keys.link === event.participant);
     };
     app.room.eventListeners.add(handleEvent);
     return () => {
       app.room.eventListeners.delete(handleEvent);
       const { screen, over, role: lastRole } = app.state;
-      if (screen === 'meeting' ? lastRole !== 'host' : screen === 'over' && (over === 'ended' || over === 'removed')) void eraseKeys(room);
+      if (screen === 'meeting' ? lastRole !== 'host' : screen === 'over' && (over === 'ended' || over === 'removed')) erase();
     };
   }, [app, room]);
 
   // These cover what has happened while the user was away.
   useLayoutEffect(() => {
     if (connection !== 'open') return;
-    if (role !== 'host' || link) return void eraseKeys(room, (keys) => role !== 'host' || keys.link !== link);
-    const timer = setTimeout(() => void eraseKeys(room, ({ until }) => until - keyLifetimeMs < Date.now() - linkGraceMs), linkGraceMs + 1000);
+    if (role !== 'host' || link) return erase((keys) => role !== 'host' || keys.link !== link);
+    const timer = setTimeout(() => erase(({ until }) => until - keyLifetimeMs < Date.now() - linkGraceMs), linkGraceMs + 1000);
     return () => clearTimeout(timer);
   }, [room, role, link, connection]);
 }
