@@ -85,7 +85,8 @@ func (c *sessionCaptions) deliverCaption(line *wire.CaptionLine, viewerSealed st
 	case speaker != nil && speaker != sess && speaker.captions.hasOwnCaptions() && sess.describe().Connector != "":
 		return false, nil
 	}
-	if sess.principal.Role != wire.RoleCaptioner {
+	endsTurn := line.Final && sess.rules.invitation.allowsFinalCaptions()
+	if sess.principal.Role != wire.RoleCaptioner && !endsTurn {
 		if refusal := sess.checkSource(wire.Microphone); refusal != nil {
 			return false, refusal
 		}

@@ -35,7 +35,7 @@ var checkpointFields = map[string]string{
 	"signaling.Door":                 "Door Barred Rules |",
 	"signaling.roomRules":            "unstored | room announced",
 	"signaling.sessionRules":         "invitation held announced |",
-	"signaling.unmuteInvitation":     "UntilMs IsAccepted |",
+	"signaling.unmuteInvitation":     "UntilMs IsAccepted CaptionsUntilMs |",
 	"signaling.ruleStatus":           "own isQuiet |",
 	"rules.Change":                   "Lift Impose |",
 	"signaling.roomAdmission":        "policy loaded guard access owner merge successions | room updating removals rejoins sweeper wasScreening", // removals is derived from policy

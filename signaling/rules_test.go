@@ -86,6 +86,36 @@ func TestRulesStopMedia(t *testing.T) {
 	}
 }
 
+func TestTheEndOfASentenceFollowsATurnToSpeak(t *testing.T) {
+	inBubble(t, nil, func(_ *testing.T, p *nodePair) {
+		host, ann := p.member("Host", true), p.member("Ann", false, everySource[0])
+		host.setRule("microphone", false, "")
+		must[*wire.CaptionsOK](host, &wire.Captions{Language: "en"})
+		must[*wire.OwnCaptionsOK](ann, &wire.OwnCaptions{Language: "en"})
+		final := &wire.Caption{Speaker: ann.join.Participant, Language: "en", Text: "the end", Final: true}
+		takeTurn := func() {
+			host.moderate(wire.ActionAskUnmute, ann)
+			must[*wire.MuteOK](ann, ann.newUnmute())
+			must[*wire.MuteOK](ann, &wire.Mute{Track: ann.join.Tracks[0].Track, Muted: true})
+		}
+
+		takeTurn()
+		advanceClock(time.Second)
+		ann.wantForbidden(causes.HostRule, ann.newUnmute())
+		ann.wantForbidden(causes.HostRule, &wire.Caption{Speaker: final.Speaker, Language: "en", Text: "more"})
+		must[*wire.CaptionOK](ann, final)
+		if line := see[*wire.CaptionLine](host); line.Text != final.Text {
+			t.Errorf("the host reads %+v", line)
+		}
+		advanceClock(captionGrace)
+		ann.wantForbidden(causes.HostRule, final)
+
+		takeTurn()
+		host.moderate(wire.ActionMute, ann)
+		ann.wantForbidden(causes.HostRule, final)
+	})
+}
+
 func TestEachRuleStopsOnlyItsMessages(t *testing.T) {
 	requests := map[string]wire.Request{
 		"chat": &wire.Chat{Text: "x"}, "react": &wire.React{Emoji: "👍"}, "draw": newWhiteboardWrite("a", 4), "poll": &wire.PollCreate{Text: "x"},

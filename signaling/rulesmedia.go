@@ -14,12 +14,22 @@ import (
 // The rules stop media where it enters the SFU, by muting or ending its track. The exclusion of
 // lockEndpoint makes each unmute either see a new rule, or precede its enforcement.
 
-const unmuteInvitationLife = 2 * time.Minute
+const (
+	unmuteInvitationLife = 2 * time.Minute
+	// captionGrace is how long the final captions of a turn to speak may follow the speaker's own mute.
+	captionGrace = 5 * time.Second
+)
 
 // unmuteInvitation lets a participant unmute once. The zero value is none.
 type unmuteInvitation struct {
 	UntilMs    int64 `json:",omitzero"`
 	IsAccepted bool  `json:",omitzero"` // it lasts until the microphone is muted again
+	// CaptionsUntilMs is set when the participant has ended the turn. A host's mute or rule clears it.
+	CaptionsUntilMs int64 `json:",omitzero"`
+}
+
+func (i unmuteInvitation) allowsFinalCaptions() bool {
+	return time.Now().UnixMilli() < i.CaptionsUntilMs
 }
 
 func (i unmuteInvitation) isValid() bool {
@@ -75,11 +85,13 @@ func (m *mediaSession) isUnmuted() bool {
 // updateInvitation follows a change of the session's tracks. The room's lock is held.
 func (m *mediaSession) updateInvitation() {
 	switch i := &m.session.rules.invitation; {
-	case *i == unmuteInvitation{}:
+	case *i == unmuteInvitation{}, i.allowsFinalCaptions():
 		return
 	case i.isValid() && m.isUnmuted():
 		*i = unmuteInvitation{IsAccepted: true}
-	case i.IsAccepted || !i.isValid():
+	case i.IsAccepted:
+		*i = unmuteInvitation{CaptionsUntilMs: time.Now().Add(captionGrace).UnixMilli()}
+	case !i.isValid():
 		*i = unmuteInvitation{}
 	}
 	m.room.rules.announceSession(m.session)

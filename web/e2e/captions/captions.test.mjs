@@ -149,3 +149,21 @@ test('without encryption, recognition waits for the speaker’s consent', option
   await speak(ann, 'In the clear')
   await seeCaption(ben, 'Ann', 'In the clear')
 })
+
+test('a turn to speak ends with its last words, and the next turn has captions', { timeout }, async (t) => {
+  const teacher = await joinMeeting(await openPreview(browser, server, 'Teacher'))
+  const pupil = await joinMeeting(await openPreview(browser, server, 'Pupil', { host: teacher }))
+  t.after(() => Promise.all([teacher.close(), pupil.close()]))
+  await installSpeechModel(pupil)
+  await teacher.do(() => window.sotto.ask('rules', { rules: { microphone: false } }))
+  await press(teacher, 'more', 'captions')
+  await captionOwnSpeech(pupil)
+  const { me } = await readState(pupil)
+  for (const words of ['seven times eight', 'is fifty-six']) {
+    await teacher.do((participant) => window.sotto.moderate('ask-unmute', participant), me)
+    await press(pupil, 'accept-unmute')
+    await speak(pupil, words, false)
+    await press(pupil, 'microphone')
+    await until('the last words become final', async () => (await readState(teacher)).captions.some(({ text, final }) => final && text === words))
+  }
+})

@@ -133,8 +133,9 @@ export class OwnCaptions {
       const ageMs = update.ageMs + Math.round(performance.now() - queuedAt);
       await room.ask('caption', { ...update, ageMs, speaker: store.get().me, language: this.language });
     }).catch((e: unknown) => {
-      trace('caption dropped', failureOf(e).code);
-      if (failureOf(e).code === 'forbidden') this.fail(failureOf(e));
+      const failure = failureOf(e);
+      trace('caption dropped', failure.code);
+      if (failure.code === 'forbidden' && failure.cause !== 'host-rule') this.fail(failure); // a host's rule ends only this turn to speak
     });
   }
 
