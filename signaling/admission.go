@@ -140,6 +140,7 @@ func (a *roomAdmission) hidesHistory() bool {
 // announcePolicy tells the participants of a change. The room's lock is held.
 func (a *roomAdmission) announcePolicy(by string) {
 	a.room.sendToAll(everywhere, &wire.DoorChanged{Door: a.describePolicy(), By: by})
+	a.room.broadcast.followPolicy()
 }
 
 // isOpen reports whether the link alone admits. The room's lock is held.

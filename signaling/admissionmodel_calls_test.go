@@ -32,7 +32,7 @@ type modelCall struct {
 }
 
 func (m *admissionModel) isCallEnded(c *modelCall) bool {
-	return !m.center.admits(c.admission) || c.admission.step < m.stage.dismissed ||
+	return !m.center.admits(c.admission) ||
 		c.rival != nil && !c.hasKnocked && time.Since(c.createdAt) >= defaultCallCodeLife
 }
 

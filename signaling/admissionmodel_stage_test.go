@@ -15,10 +15,10 @@ const stageOutcomes = "promotion,guest rejoins,sent back,guest removed,invitatio
 type modelStage struct {
 	hall   *townHall
 	guests []*modelGuest
-	// The steps of the center's last events that end invitations, and of those that end all guests.
-	interrupted, dismissed int
-	interruptedAtBranch    int             // the step of such an event that the center has yet to learn of
-	banned                 map[string]bool // accounts
+	// The step of the center's last event that ends invitations.
+	interrupted         int
+	interruptedAtBranch int             // the step of such an event that the center has yet to learn of
+	banned              map[string]bool // accounts
 }
 
 type modelGuest struct {
@@ -55,7 +55,7 @@ func (m *admissionModel) followStage() {
 	}
 	for _, g := range s.guests {
 		step, waited := g.admission.step, time.Since(g.invitedAt)
-		g.isEnded = g.isEnded || step < max(s.dismissed, m.center.ended) ||
+		g.isEnded = g.isEnded || step < m.center.ended ||
 			!g.joined && (step < s.interrupted || waited > invitationLife+previewLife || !g.hasAccepted && waited > invitationLife)
 		g.isCertain = g.isCertain && !g.isEnded && m.branch == nil && step >= s.interrupted && waited < window
 	}
@@ -104,7 +104,9 @@ func (m *admissionModel) inviteViewer() {
 		return
 	}
 	if s.hall == nil {
-		s.hall = openTownHall(m.center.region, host)
+		m.openLink()
+	} else if m.followAudience(); m.audience.isClosed() {
+		m.reopenLink()
 	}
 	if s.banned == nil {
 		s.banned = map[string]bool{}
@@ -182,7 +184,8 @@ func (m *admissionModel) dismissGuest(g *modelGuest) {
 	if isPresent && m.rand.IntN(2) == 0 {
 		m.note(m.center, "the host removes %s", g.name)
 		m.outcomes["guest removed"]++
-		host.remove(g.visitor)
+		m.followAudience()
+		m.removeWithChoice(m.center, g.visitor)
 		m.stage.banned[g.account] = g.account != ""
 	} else {
 		m.note(m.center, "the host sends %s back", g.name)

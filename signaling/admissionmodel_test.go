@@ -53,6 +53,7 @@ type admissionModel struct {
 	sessions       map[string]*modelAdmission // by participant ID
 	copies         []modelToken
 	stage          modelStage
+	audience       modelAudience
 	calls          []*modelCall
 	callRand       *rand.Rand
 	step, steps    int
@@ -63,7 +64,8 @@ type admissionModel struct {
 // Clients go offline at any moment, repeat requests and send them late, while hosts and the application change
 // the rules, nodes restart, and partitions heal. Every attempt must have the outcome that the model predicts,
 // and the MLS group must never have a member whom the model excludes. The rooms are an application's or
-// ordinary, and large or full. Somebody has a copy of every rejoin token.
+// ordinary, and large or full. Somebody has a copy of every rejoin token. Viewers watch the ordinary rooms, and
+// a restart can follow any part of a step.
 func TestAdmissionModel(t *testing.T) {
 	suite.SkipIfShort(t)
 	outcomes := map[string]int{}
@@ -71,7 +73,7 @@ func TestAdmissionModel(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withLimitedSites(t, seed%2 == 0, []int{100, 4}[seed/2%2], func(t *testing.T, s *sites) {
 				m := &admissionModel{sites: s, rand: rand.New(rand.NewPCG(seed, 0)), sessions: map[string]*modelAdmission{}, outcomes: outcomes}
-				m.callRand = rand.New(rand.NewPCG(seed, 2))
+				m.callRand, m.audience.rand = rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 4))
 				defer func() {
 					if t.Failed() {
 						t.Log(strings.Join(m.log[max(0, len(m.log)-60):], "\n"))
@@ -83,7 +85,7 @@ func TestAdmissionModel(t *testing.T) {
 	}
 	t.Log(outcomes)
 	for outcome := range strings.SplitSeq(ruleOutcomes+",entered,resumed,lobby,room_locked,removed,meeting_ended,late request,voided by a merge,offline during a reset,"+
-		"room_full,host in a full room,ended copy,lost reply,change of role,"+stageOutcomes+","+callOutcomes, ",") {
+		"room_full,host in a full room,ended copy,lost reply,change of role,"+stageOutcomes+","+callOutcomes+","+viewerOutcomes, ",") {
 		if outcomes[outcome] == 0 {
 			t.Errorf("no step had the outcome %q", outcome)
 		}
@@ -138,10 +140,7 @@ func (m *admissionModel) run(steps int) {
 			m.note(side, "%v pass", pause)
 			advanceClock(pause)
 		case choice < 33:
-			m.note(side, "restart")
-			if side.restart(); side == m.center {
-				m.stage.dismissed = m.step
-			}
+			m.restartNode(side)
 		case choice < 34:
 			m.note(side, "takeover")
 			side.takeOver()
@@ -152,11 +151,12 @@ func (m *admissionModel) run(steps int) {
 		default:
 			m.healCut()
 		}
-		m.settle()
-		m.stepStage()
-		m.stepCalls()
-		m.settle()
-		rules.takeStep()
+		for _, part := range []func(){m.stepStage, m.stepViewers, m.stepCalls, rules.takeStep} {
+			if m.settle(); m.audience.rand.IntN(100) == 0 {
+				m.restartNode(m.center)
+			}
+			part()
+		}
 	}
 	m.presentCopies(m.center)
 }
@@ -305,7 +305,7 @@ func (m *admissionModel) removeByHost(u *modelUser) {
 		return
 	}
 	m.note(u.side, "the host removes %s", u.name)
-	u.side.host.remove(u.visitor)
+	m.removeWithChoice(u.side, u.visitor)
 	m.endCallsOf(u)
 	m.interruptStage(u.side)
 	if !m.isOfApplication() { // restrictions_test.go has the waiting that follows

@@ -190,7 +190,7 @@ func (a Application) RemoveParticipant(ctx context.Context, roomID string, q wir
 		case q.Subject != "":
 			return r.admission.removals.removeSubject(ctx, q.Subject, min(max(q.Now, now.UnixMilli()), now.Add(apptoken.MaxSkew).UnixMilli()))
 		case named != nil:
-			return r.admission.removals.removeParticipant(ctx, roomgate.NoOperation, named, nil)
+			return r.admission.removals.removeParticipant(ctx, roomgate.NoOperation, named, nil, "")
 		}
 		return nil
 	})

@@ -54,6 +54,9 @@ type audience struct {
 	revoked   bool     // a host has revoked its viewer link
 	languages []string // of the captions, as the viewers last learned them
 
+	announcedClosure wire.LinkClosure
+	renewedAtMs      int64 // of the last removal after which the rejoin tokens were replaced
+
 	questions audienceQuestions
 }
 
@@ -119,9 +122,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 	if refusal != nil {
 		return nil, nil, refusal
 	}
-	if link == "" {
-		room.admission.rejoins.admitNewcomer(&p)
-	}
+	room.admission.rejoins.admitNewcomer(&p)
 	if refusal := cmp.Or(room.admission.admitApplication(ctx, &p), permitRequest(p.application, &wire.Subscribe{})); refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
@@ -131,7 +132,7 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 		return nil, nil, refusal
 	}
 	b := &room.broadcast
-	v, refusal := b.addViewer(p, link, r.Remote)
+	v, refusal := b.addViewer(admissionRequest{way: wayView, principal: &p, link: link, earlier: viewerRejoins{room}.readToken(r.Rejoin, link)}, r.Remote)
 	if refusal != nil {
 		s.exit(room)
 		return nil, nil, refusal
@@ -164,15 +165,15 @@ func (s *Service) Watch(ctx context.Context, r StreamRequest) (*Stream, *sfu.Off
 }
 
 // addViewer reserves a slot for a viewer, and starts the broadcast for the first one. On success
-// the viewer owns the caller's reference to the room. link is the ID of its viewer link, if it has one.
-func (b *roomBroadcast) addViewer(p Principal, link, remote string) (*viewer, *wire.Error) {
+// the viewer owns the caller's reference to the room.
+func (b *roomBroadcast) addViewer(q admissionRequest, remote string) (*viewer, *wire.Error) {
 	s := b.room.svc
 	if !b.room.retain() { // the reference of a new roster entry
 		return nil, refuseMoved()
 	}
 	v := newViewer(sfu.ParticipantID(id.New("v_")))
-	v.credential, v.source = p.credential, ratelimit.SourceOf(remote)
-	started, refusal := b.reserveSlot(v, p, link)
+	v.credential, v.source = q.principal.credential, ratelimit.SourceOf(remote)
+	started, refusal := b.reserveSlot(v, q)
 	if !started {
 		s.exit(b.room)
 	}
@@ -187,12 +188,15 @@ func (b *roomBroadcast) addViewer(p Principal, link, remote string) (*viewer, *w
 	return v, nil
 }
 
-func (b *roomBroadcast) reserveSlot(v *viewer, p Principal, link string) (started bool, refusal *wire.Error) {
+func (b *roomBroadcast) reserveSlot(v *viewer, q admissionRequest) (started bool, refusal *wire.Error) {
 	r := b.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if refusal := r.admission.decide(admissionRequest{way: wayView, principal: &p, link: link}).refusal; refusal != nil {
-		return false, refusal
+	answer := r.admission.decide(q)
+	if answer.refusal != nil {
+		return false, answer.refusal
+	} else if answer.continues {
+		v.credential.Admission = q.earlier.Admission
 	}
 	if started = b.audience == nil; started {
 		sess := b.newRosterEntry()
@@ -229,6 +233,7 @@ func (b *roomBroadcast) startAudience(sess *Session) {
 	sess.broadcast, sess.seated = b.audience, true
 	r.members[sess.participant] = sess
 	r.seated = append(r.seated, sess)
+	b.audience.announcedClosure = b.link.describeClosure(b.audience)
 	sess.announceJoin()
 }
 

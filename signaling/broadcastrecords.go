@@ -3,6 +3,7 @@ package signaling
 import (
 	"time"
 
+	"github.com/sotto-edge/sotto/signaling/credential"
 	"github.com/sotto-edge/sotto/signaling/internal/removal"
 )
 
@@ -34,13 +35,13 @@ func (b *roomBroadcast) isBlocked() bool {
 	return b.state.Blocked() || b.room.admission.getRestrictions().includes(removal.EndedBroadcast)
 }
 
-// isAudienceRemoved reports whether the records end the present audience, as those of the other side of a
-// partition may.
-func (b *roomBroadcast) isAudienceRemoved() bool {
+// isAudienceRemoved reports whether the records end the present audience, or its viewers with that
+// credential.
+func (b *roomBroadcast) isAudienceRemoved(c credential.Credential) bool {
 	if a := b.audience; a != nil && a.isEncrypted() {
 		return b.link.isRevoked(string(a.session.participant))
 	}
-	return b.isBlocked()
+	return b.isBlocked() || b.room.admission.getRestrictions().coversToken(removal.RevokedLinks, c)
 }
 
 // isStopped reports whether the last captions connector of this meeting was removed.
@@ -57,19 +58,18 @@ func (c *roomCaptioner) clearStop() {
 	}
 }
 
-// recordCreation stores when a link was first created, so that hasEnded can tell after a restart what has
-// happened since.
+// recordCreation stores when a link was first created and whether the room was locked, so that the link has the
+// same standing when a host registers it again after a restart.
 func (l *roomViewerLink) recordCreation(id string) {
-	a := &l.room.admission
-	if _, known := a.removals.Find(id); !known {
-		a.removals.record(removal.Record{Key: id, Cause: removal.Stayed, AtMs: max(a.removals.GetNextTime("", time.Now()), a.access.links)})
+	if a := &l.room.admission; !a.removals.FindLink(id).IsKnown {
+		a.removals.record(removal.ListCreationRecords(id, max(a.removals.GetNextTime("", time.Now()), a.access.links), a.policy.Locked)...)
 		a.removals.saveLater()
 	}
 }
 
 // recordRevocation reports whether the revocation is new. The caller then stores the records.
 func (l *roomViewerLink) recordRevocation(id string) bool {
-	if l.isRevoked(id) {
+	if r, known := l.room.admission.removals.Find(id); known && r.Cause.IsRemoval() {
 		return false
 	}
 	l.room.admission.removals.record(removal.Record{Key: id, Cause: removal.ByHost, AtMs: time.Now().UnixMilli()})
@@ -77,14 +77,17 @@ func (l *roomViewerLink) recordRevocation(id string) bool {
 }
 
 func (l *roomViewerLink) isRevoked(id string) bool {
-	r, known := l.room.admission.removals.Find(id)
-	return known && r.Cause.IsRemoval()
+	return l.room.admission.removals.FindLink(id).IsRevoked
 }
 
 // hasEnded reports whether a link was revoked, or is older than an end of the meeting or a reset of the room's
-// links. The generation of those links is the time of the last reset (see nextGeneration).
-func (l *roomViewerLink) hasEnded(id string) bool {
+// links. The generation of those links is the time of the last reset (see nextGeneration). A link that is to be
+// restored has also ended if the room has no record of it.
+func (l *roomViewerLink) hasEnded(id string, restores bool) bool {
 	a := &l.room.admission
-	r, known := a.removals.Find(id)
-	return known && (r.Cause.IsRemoval() || a.removals.EndsMeeting(r.AtMs) || a.access.links > r.AtMs)
+	link := a.removals.FindLink(id)
+	if !link.IsKnown {
+		return restores
+	}
+	return link.IsRevoked || a.removals.EndsMeeting(link.CreatedMs) || a.access.links > link.CreatedMs
 }

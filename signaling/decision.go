@@ -46,8 +46,9 @@ type admissionRequest struct {
 	fallback wire.FallbackKind // that the session would cause
 	perc     string
 
-	// Of wayView: the ID of the viewer link, if any.
-	link string
+	// Of wayView.
+	link    string                 // the ID of the viewer link, if any
+	earlier *credential.Credential // the claims of the viewer's rejoin token, if any
 
 	// Of wayReturn.
 	issuedAtMs int64 // of the token
@@ -68,6 +69,8 @@ type verdict struct {
 	// final is set if the person was removed or revoked, or its meeting has ended. After any other refusal
 	// of wayReturn or wayStay, the client may ask again as a newcomer.
 	final *wire.Removed
+	// continues is set if a viewer is admitted only by its rejoin token.
+	continues bool
 }
 
 // decision is what decide reads. It changes nothing, and is valid while the room's lock is held.
@@ -106,7 +109,7 @@ func (a *roomAdmission) decide(q admissionRequest) verdict {
 	}
 	switch q.way {
 	case wayView:
-		return verdict{refusal: d.checkViewer(*q.principal, q.link)}
+		return d.checkViewer(q)
 	case wayStage:
 		return verdict{refusal: d.checkInvitation(q.principal)}
 	case wayKnock:
@@ -132,7 +135,7 @@ func newFinalVerdict(final wire.Removed) verdict {
 	} else if final.Cause != "" {
 		refusal.Message = grant.Cause(final.Cause).Error()
 	}
-	return verdict{refusal, &final}
+	return verdict{refusal: refusal, final: &final}
 }
 
 func newRevokedVerdict(cause grant.Cause) verdict {
@@ -242,7 +245,7 @@ func (d decision) checkStay(q admissionRequest) verdict {
 	if q.followsLinks && !q.starter && d.room.admission.getRestrictions().checkHostToken(p.credential) != nil {
 		return newRecordedVerdict(removal.ByHost) // an encoder or player whose bearer token is a removed host's
 	}
-	if q.viewer && d.room.broadcast.isAudienceRemoved() {
+	if q.viewer && d.room.broadcast.isAudienceRemoved(p.credential) {
 		return newRecordedVerdict(removal.ByHost)
 	}
 	for _, s := range d.removals.ListSides() {
@@ -415,30 +418,69 @@ func (d decision) checkLobby(rules wire.Door, p Principal) *wire.Error {
 	return nil
 }
 
-// checkViewer returns the reason why a principal may not watch, or nil. The viewer of a link has the
-// link's credential.
-func (d decision) checkViewer(p Principal, link string) *wire.Error {
+// checkViewer decides whether a principal may watch. The viewer of a link has the link's credential.
+func (d decision) checkViewer(q admissionRequest) (v verdict) {
+	p, b := *q.principal, &d.room.broadcast
+	if q.link != "" {
+		a := b.link.findAudience(q.link)
+		if a == nil || b.link.isRevoked(q.link) {
+			return verdict{refusal: refuseUnknownLink()}
+		}
+		p.credential = a.session.principal.credential
+	}
+	if v.refusal = d.checkViewerAccess(p, q.link); v.refusal != nil {
+		return v
+	}
+	if v.refusal = cmp.Or(d.checkViewerClosure(p, q.link), d.checkViewerRules(d.rules, p)); v.refusal != nil && d.continuesViewer(p, q) {
+		v = verdict{continues: true}
+	}
+	if v.refusal == nil && q.link == "" {
+		v.refusal = b.checkPlaintext()
+	}
+	return v
+}
+
+// checkViewerAccess returns the refusals that a rejoin token does not overcome.
+func (d decision) checkViewerAccess(p Principal, link string) *wire.Error {
 	b := &d.room.broadcast
 	switch {
-	case link != "" && b.link.findAudience(link) == nil:
-		return refuseUnknownLink()
 	case link == "" && b.isBlocked():
 		return refuse(wire.RoomClosed, "a host has ended the broadcast", "")
 	case b.audience != nil && len(b.audience.viewers) >= d.room.svc.cfg.Viewers:
 		return &wire.Error{Code: wire.RoomFull, Message: "too many viewers", Hint: "try again later", RetryAfterMs: 10000}
-	case link != "":
-		p.credential = b.audience.session.principal.credential
 	}
 	if cause := cmp.Or(d.access.findEnd(p.credential), d.owner.findEnd(&p)); cause != "" {
 		return credential.Refuse(cause)
 	}
-	if b.excludesViewer(p.credential) {
+	switch {
+	case link == "" && d.room.admission.getRestrictions().coversToken(removal.RevokedLinks, p.credential):
+		return refuse(wire.Forbidden, "a host has revoked the viewer link", "ask a host for a new viewer link")
+	case b.excludesViewer(p.credential):
 		return refuseViewers()
 	}
-	if refusal := d.checkViewerRules(d.rules, p); refusal != nil || link != "" {
-		return refusal
+	return nil
+}
+
+// checkViewerClosure refuses a new viewer whose link a removed person may have.
+func (d decision) checkViewerClosure(p Principal, link string) *wire.Error {
+	if link != "" && d.removals.FindLink(link).IsClosed || link == "" && d.room.admission.getRestrictions().coversToken(removal.ClosedLinks, p.credential) {
+		return refuse(wire.RoomLocked, "the viewer link admits no new viewers", "ask a host for a new viewer link").WithCause(causes.LinkClosed)
 	}
-	return b.checkPlaintext()
+	return nil
+}
+
+// continuesViewer reports whether a viewer's rejoin token still holds. It serves one session at a time. One from
+// before a removal does not hold, because only the viewers who were present then are known to be in the audience.
+func (d decision) continuesViewer(p Principal, q admissionRequest) bool {
+	if q.earlier == nil {
+		return false
+	}
+	c := *q.earlier
+	p.credential.Admission = c.Admission
+	return c.Admission.User == q.principal.findUser() && d.access.meeting.includes(c.Meeting) &&
+		!d.room.admission.getRestrictions().coversToken(removal.ClosedLinks, c) && !d.merge.awaitsSide(c.Admission) &&
+		!(viewerRejoins{d.room}).isWatching(c.Admission.Person) &&
+		d.checkStay(admissionRequest{way: wayStay, principal: &p, viewer: true}).refusal == nil
 }
 
 // checkViewerRules applies the lock and the lobby to a viewer, who cannot knock. Issuing a link for this
@@ -447,7 +489,7 @@ func (d decision) checkViewerRules(rules wire.Door, p Principal) *wire.Error {
 	switch invited := d.access.meeting.includes(p.credential.Meeting); {
 	case p.admitted:
 	case rules.Locked && (!invited || !p.credential.Meeting.Locked):
-		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it, or for a new viewer link")
+		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it")
 	case rules.Lobby && !invited && p.application == nil && !d.guard.allowed.Viewers:
 		return refuse(wire.Forbidden, "the room has a waiting room, and the viewer token was not issued for this meeting", "ask a host for a new viewer link")
 	}

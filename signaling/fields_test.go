@@ -46,7 +46,7 @@ var checkpointFields = map[string]string{
 	"signaling.callVacancy":          "UntilMs Serial |",
 	"calllist.Call":                  "Key ID Kind State Grant CreatedMs AtMs Number Subject Name Metadata Digest Host HostCall Ticket Knock IsAdmitted IsPlaintext HasHungUp UntilMs Reason Cause |",
 	"signaling.roomStage":            "guests | room",
-	"signaling.stageGuest":           "Admission Secret Question Viewer Inviter Terms Nonce HasJoined UntilMs |",
+	"signaling.stageGuest":           "Admission Secret Question Viewer Inviter Terms Nonce HasJoined UntilMs ViewerAdmission |",
 	"signaling.invitationTerms":      "Link LockMs RemovalMs |",
 	"signaling.roomVacancy":          "state | room applying timer holdsRecording",
 	"signaling.vacancyState":         "UntilMs Serial Position Emptied Last Before Recording |",
@@ -72,7 +72,7 @@ var checkpointFields = map[string]string{
 	"signaling.roomReactions":        "board | room",
 	"signaling.roomBreakouts":        "set | room timer timerID",
 	"signaling.roomBroadcast":        "state audience reportedViewers | room link captioner",
-	"signaling.audience":             "viewers questions | session refresh quit done revoked languages",
+	"signaling.audience":             "viewers questions | session refresh quit done revoked languages announcedClosure renewedAtMs",
 	"signaling.viewer":               "id stream ended credential reads asker | gone audience subscriptions endpoint source connected feed", // the SFU has the subscriptions
 	"signaling.roomEncryption":       "group capable connector | room updating timer changed percResource unrecorded fallback",              // a PERC meeting does not move; fallback: see TestFallbackSurvivesTakeover
 	"signaling.roomConnector":        "ConnectorAssignment recording failed proof awaitsUntilMs | room openedFor session events dismissed dismiss reattaching successor outage",

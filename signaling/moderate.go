@@ -92,7 +92,7 @@ func (m moderation) applyAction(ctx context.Context, op *roomgate.Operation, tar
 	board, participant := &m.room.reactions.board, string(target.participant)
 	switch m.Action {
 	case wire.ActionRemove:
-		return m.room.admission.removals.removeParticipant(ctx, op, target, m.host)
+		return m.room.admission.removals.removeParticipant(ctx, op, target, m.host, m.Audience)
 	case wire.ActionMute:
 		return m.muteTracks(ctx, op, target)
 	case wire.ActionMuteData, wire.ActionUnmuteData:

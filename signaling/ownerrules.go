@@ -103,6 +103,12 @@ func (o *ownerRules) applyOwnership(current ownership) {
 			sess.report(&wire.Updated{Participant: sess.describe()})
 		}
 	}
+	for _, sess := range r.admission.removals.departed { // the sweep covers those who are present
+		if account := sess.principal.Account; before.members.Includes(account) && current.excludes(account) {
+			r.broadcast.restrictViewers(&sess.principal, "")
+			r.admission.removals.saveLater()
+		}
+	}
 }
 
 // hasSpace reports whether a space owns the room. It takes the room's lock.

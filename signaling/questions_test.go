@@ -95,7 +95,9 @@ func (s *questionScene) readSnapshot(st *Stream) string {
 	}
 	var text []byte
 	for _, e := range batch.Events {
-		text = e.AppendObject(text)
+		if event := e.AppendObject(nil); !strings.Contains(string(event), `"type":"rejoin"`) { // whose token is new each time
+			text = append(text, event...)
+		}
 	}
 	return string(text)
 }

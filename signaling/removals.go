@@ -193,7 +193,7 @@ func (m *roomRemovals) listDevices(target, by *Session) []*Session {
 // removeParticipant ends the sessions and admissions of a person on all devices, so that it can return only
 // by a host's decision. by is nil for an administrator or application. It disconnects the person even if it
 // fails. It takes the room's lock.
-func (m *roomRemovals) removeParticipant(ctx context.Context, op *roomgate.Operation, target, by *Session) *wire.Error {
+func (m *roomRemovals) removeParticipant(ctx context.Context, op *roomgate.Operation, target, by *Session, audience wire.AudienceChoice) *wire.Error {
 	cause := removal.ByHost
 	if by == nil {
 		cause = removal.ByAdmin
@@ -204,6 +204,7 @@ func (m *roomRemovals) removeParticipant(ctx context.Context, op *roomgate.Opera
 		m.room.admission.restrictLinks(sess, by)
 		m.room.broadcast.recordRemoval(sess)
 	}
+	m.room.broadcast.restrictViewers(&target.principal, audience)
 	m.room.mu.Unlock()
 	defer m.room.admission.sweeper.sweep(ctx, op)
 	return m.storeRecords(ctx, op)

@@ -392,7 +392,7 @@ func (s *Service) Remove(room, participant string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if refusal := r.admission.removals.removeParticipant(ctx, roomgate.NoOperation, sess, nil); refusal != nil {
+	if refusal := r.admission.removals.removeParticipant(ctx, roomgate.NoOperation, sess, nil, ""); refusal != nil {
 		return refusal
 	}
 	return r.output.awaitCommit(ctx)

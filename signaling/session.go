@@ -567,7 +567,7 @@ func (sess *Session) describe() wire.Participant {
 	}
 	p.LacksViewerCaptions = sess.principal.lacksViewerCaptions && len(p.Captions) > 0
 	if sess.broadcast != nil {
-		p.Viewers = int(sess.room.broadcast.reportedViewers)
+		p.Viewers, p.ClosedBy = int(sess.room.broadcast.reportedViewers), sess.room.broadcast.link.describeClosure(sess.broadcast)
 	}
 	p.NameAssigned = sess.room.names.find(&sess.principal) != ""
 	if sess.principal.telephone.sponsor != "" {

@@ -45,6 +45,9 @@ type stageGuest struct {
 	Nonce     string               `json:"n,omitempty"` // hashed; empty until the viewer accepts
 	HasJoined bool                 `json:"j,omitempty"`
 	UntilMs   int64                `json:"u,omitempty"` // 0 while the guest is in the meeting
+
+	// ViewerAdmission is the one under which the guest has watched, and returns to the audience.
+	ViewerAdmission credential.Admission `json:"w,omitzero"`
 }
 
 // invitationTerms is what must not change between an invitation and the guest's first join.
@@ -161,6 +164,7 @@ func (s *roomStage) recordEnd(g *stageGuest) {
 func (s *roomStage) noteArrival(sess *Session) {
 	if g := s.findPerson(sess.principal.credential.Admission.Person); g != nil {
 		g.HasJoined, g.UntilMs = true, 0
+		viewerRejoins{s.room}.sendToGuest(g, sess)
 		s.announceChange()
 	}
 }
@@ -240,7 +244,7 @@ func (s *roomStage) addGuest(host *Session, question string) *wire.Error {
 	s.guests = append(s.guests, stageGuest{
 		Admission: r.admission.rejoins.renewAdmission(credential.Admission{Person: id.New(credential.StagePrefix)}, false),
 		Secret:    id.Secret(), Question: question, Viewer: string(v.id), Inviter: host.principal.Person(), Terms: s.readTerms(),
-		UntilMs: time.Now().Add(invitationLife).UnixMilli(),
+		UntilMs: time.Now().Add(invitationLife).UnixMilli(), ViewerAdmission: v.getAdmission(),
 	})
 	r.svc.counters.stageInvitations.Add(1)
 	s.sendInvitation(v)

@@ -350,7 +350,7 @@ func TestSendingBackSparesOtherInvitationsButNotThoseOfTheAccount(t *testing.T) 
 		s.gather(s.center, bob.visitor)
 
 		advanceClock(time.Second)
-		h.host.remove(h.promote("ann again", "u_ann").visitor)
+		h.host.removeWith(h.promote("ann again", "u_ann").visitor, wire.AudienceKeep)
 		advanceClock(time.Second)
 		last := h.invite("ann once more")
 		last.account = ann.account

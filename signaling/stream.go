@@ -23,6 +23,7 @@ type StreamRequest struct {
 	Client string // software
 	Remote string // address
 	Screen bool   // the video is a screen share, not a camera
+	Rejoin string // a viewer's rejoin token, if any
 	Offer  sfu.ClientOffer
 }
 

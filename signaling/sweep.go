@@ -88,6 +88,9 @@ func (s *roomSweeper) sweep(ctx context.Context, op *roomgate.Operation) {
 		}
 	}
 	s.endPresences(refused...)
+	r.mu.Lock()
+	r.broadcast.followPolicy()
+	r.mu.Unlock()
 	_ = r.rules.enforce(ctx, op, "") // after a merge, a takeover or a failure; the next sweep repeats it
 }
 
@@ -121,6 +124,7 @@ func (s *roomSweeper) endPresences(refused ...presence) {
 		r.svc.counters.credentialsEnded.Add(1)
 		if p.session != nil && !p.session.direct {
 			records = append(records, listSessionRecords(p.session, removal.Cause(final.Cause), time.Now().UnixMilli())...)
+			r.broadcast.restrictViewers(&p.session.principal, "")
 		}
 	}
 	if len(records) > 0 {

@@ -28,6 +28,8 @@ func (b *roomBroadcast) sendSnapshot(v *viewer) {
 	b.sendToViewer(v, &wire.ViewerLanguages{Languages: b.listCaptionLanguages(v.audience)})
 	sendQuestions(b.room, v)
 	b.room.stage.sendInvitation(v)
+	v.feed.rejoinEpoch = 0
+	viewerRejoins{b.room}.sendToViewer(v)
 }
 
 // handleViewerRequest executes a request of a connected viewer. The room's lock is not held.
@@ -78,6 +80,7 @@ type viewerFeed struct {
 	bytes       int
 	needsCommit bool // an event reports state that a standby must have first
 	inSnapshot  bool
+	rejoinEpoch int64 // of the last rejoin token
 
 	wake     chan struct{} // of the present reader, and closed when another one replaces it
 	replaced chan struct{} // closed at the same time, and never sent to
@@ -233,6 +236,10 @@ func (f *Feed) takeBatch() (batch FeedBatch, needsCommit bool, _ *wire.Error) {
 		return batch, false, sessionGone()
 	case queue.wake != f.wake:
 		return batch, false, refuse(wire.Conflict, "the viewer has opened its feed again", "")
+	case queue.cursor != "":
+		viewerRejoins{r}.sendToViewer(f.viewer)
+	}
+	switch {
 	case queue.cursor == "":
 		queue.inSnapshot = true
 		r.broadcast.sendSnapshot(f.viewer)

@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/format/e2eeformat"
 	"github.com/sotto-edge/sotto/sfu"
 	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/roomgate"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
@@ -61,11 +62,32 @@ func (l *roomViewerLink) handleRequest(ctx context.Context, op *roomgate.Operati
 	if refusal := authorizeFeature(ctx, op, host, featureswitch.Broadcasts); refusal != nil {
 		return nil, refusal
 	}
+	if q.Reopen {
+		return l.reopen(ctx, op, host, q.Link)
+	}
 	l.revoke(l.findOrphan())
-	if refusal := l.create(host, q.Link); refusal != nil {
+	if refusal := l.create(host, q); refusal != nil {
 		return nil, refusal
 	}
 	host.moderated("create-viewer-link", nil)
+	return &wire.ViewerLinkOK{}, nil
+}
+
+// reopen lets a link admit new viewers again after a removal.
+func (l *roomViewerLink) reopen(ctx context.Context, op *roomgate.Operation, host *Session, id string) (wire.Reply, *wire.Error) {
+	r, removals := l.room, &l.room.admission.removals
+	r.mu.Lock()
+	exists := l.findAudience(id) != nil
+	if exists && removals.FindLink(id).IsClosed {
+		removals.record(removal.NewOpeningRecord(id, removals.GetNextTime("", time.Now())))
+		r.broadcast.followPolicy()
+	}
+	r.mu.Unlock()
+	if !exists {
+		return nil, refuseUnknownLink()
+	}
+	host.moderated("reopen-viewer-link", nil)
+	_ = removals.storeRecords(ctx, op) // it keeps trying
 	return &wire.ViewerLinkOK{}, nil
 }
 
@@ -79,12 +101,12 @@ func (l *roomViewerLink) findOrphan() string {
 	return ""
 }
 
-func (l *roomViewerLink) create(host *Session, id string) *wire.Error {
+func (l *roomViewerLink) create(host *Session, q *wire.ViewerLink) *wire.Error {
 	r := l.room
 	if !r.retain() { // the reference of the roster entry
 		return refuseMoved()
 	}
-	a, refusal := l.openAudience(host, id, r.admission.merge.noteCut())
+	a, refusal := l.openAudience(host, q, r.admission.merge.noteCut())
 	if refusal != nil {
 		r.svc.exit(r)
 		return refusal
@@ -94,8 +116,8 @@ func (l *roomViewerLink) create(host *Session, id string) *wire.Error {
 	return nil
 }
 
-func (l *roomViewerLink) openAudience(host *Session, id string, cutOff bool) (*audience, *wire.Error) {
-	r := l.room
+func (l *roomViewerLink) openAudience(host *Session, q *wire.ViewerLink, cutOff bool) (*audience, *wire.Error) {
+	r, id := l.room, q.Link
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	link := &r.encryption.group.Link
@@ -104,7 +126,7 @@ func (l *roomViewerLink) openAudience(host *Session, id string, cutOff bool) (*a
 		return nil, refuseEnding()
 	case r.broadcast.excludesViewer(credential.Credential{}):
 		return nil, refuseViewers()
-	case l.hasEnded(id):
+	case l.hasEnded(id, q.Restore):
 		return nil, refuse(wire.Forbidden, "this viewer link was revoked, or its meeting has ended", "create a link with a new secret")
 	case refusal != nil:
 		return nil, refusal
@@ -115,8 +137,9 @@ func (l *roomViewerLink) openAudience(host *Session, id string, cutOff bool) (*a
 	sess.participant = sfu.ParticipantID(id)
 	sess.principal.credential = r.admission.access.bind(host.principal.credential)
 	sess.principal.credential.Admission = r.admission.rejoins.renewAdmission(host.principal.credential.Admission, cutOff)
-	r.broadcast.startAudience(sess)
 	l.recordCreation(id)
+	sess.principal.credential.Meeting.Locked = r.admission.removals.WasCreatedInLock(id, r.admission.policy.Locked)
+	r.broadcast.startAudience(sess)
 	link.Create(id, string(host.participant), time.Now())
 	r.encryption.schedule()
 	return sess.broadcast, nil

@@ -113,7 +113,7 @@ func (h *Handler) createSession(w http.ResponseWriter, r *http.Request, e endpoi
 	screen := query.Get("source") == string(sfu.Screen)
 	stream, answer, err := e.open(r.Context(), signaling.StreamRequest{
 		Room: r.PathValue("room"), Caller: caller, Name: query.Get("name"), Client: truncate(r.UserAgent()), Remote: r.RemoteAddr,
-		Screen: screen, Offer: o,
+		Screen: screen, Offer: o, Rejoin: r.Header.Get("Sotto-Rejoin"),
 	})
 	if err != nil {
 		if p = h.relayOffer(w, r, text, screen, err); p == nil { // the connector limits its own sessions

@@ -126,7 +126,7 @@ func describeEndpoint(w http.ResponseWriter, _ *http.Request) {
 func preflight(methods string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Access-Control-Allow-Methods", methods+", OPTIONS")
-		w.Header().Set("Access-Control-Allow-Headers", "Authorization, Content-Type, If-Match")
+		w.Header().Set("Access-Control-Allow-Headers", "Authorization, Content-Type, If-Match, Sotto-Rejoin")
 		w.Header().Set("Access-Control-Max-Age", "600")
 		if methods == "POST" {
 			w.Header().Set("Accept-Post", typeOffer)

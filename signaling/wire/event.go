@@ -228,6 +228,8 @@ type Participant struct {
 	// For the entry of a broadcast, the number of viewers whose media has connected. It lags by a second,
 	// and by one more for every 100 participants.
 	Viewers int `json:"viewers,omitempty"`
+	// For the entry of a viewer link, why it admits no new viewers; omitted if it does.
+	ClosedBy LinkClosure `json:"closedBy,omitempty"`
 	// Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys.
 	// A "recorder" is listed in every breakout room and cannot be moderated. A "telephone" is
 	// otherwise an ordinary participant.

@@ -36,6 +36,8 @@ type Moderate struct {
 	Track string `json:"track,omitempty" limit:"64 bytes"`
 	// For the action rename: the new name, with the same rules as in join.
 	Name string `json:"name,omitempty" limit:"64 characters"`
+	// For the action remove: what happens to the viewer links. If omitted, they admit no new viewers.
+	Audience AudienceChoice `json:"audience,omitempty"`
 }
 
 // ModerateOK confirms the request.

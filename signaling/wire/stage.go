@@ -65,6 +65,12 @@ type StageInvitation struct {
 	Invitation string `json:"invitation"`
 }
 
+// StageRejoin gives a guest on the stage the rejoin token with which it returns to the audience.
+type StageRejoin struct {
+	// For the header Sotto-Rejoin of the guest's next WHEP offer.
+	Token string `json:"token"`
+}
+
 // StageAnswer is the body of POST /api/v1/meetings/{room}/stage, in which the room may be a reference.
 type StageAnswer struct {
 	// From the viewer's feed.
@@ -95,6 +101,10 @@ func (*StageChanged) Kind() string { return "stage" }
 // Kind implements Event.
 func (*StageInvitation) Kind() string { return "invitation" }
 
+// Kind implements Event.
+func (*StageRejoin) Kind() string { return "viewerRejoin" }
+
+func (*StageRejoin) event()     {}
 func (*StageOK) reply()         {}
 func (*StageChanged) event()    {}
 func (*StageInvitation) event() {}

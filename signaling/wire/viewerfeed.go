@@ -24,7 +24,7 @@ func ViewerEvents() []Event {
 	return []Event{
 		&ViewerSnapshot{}, &ViewerCaption{}, &ViewerLanguages{},
 		&ViewerQuestions{}, &ViewerPublished{},
-		&StageInvitation{},
+		&StageInvitation{}, &ViewerRejoin{},
 	}
 }
 
@@ -38,6 +38,17 @@ type ViewerSnapshot struct {
 func (*ViewerSnapshot) Kind() string { return "snapshot" }
 
 func (*ViewerSnapshot) event() {}
+
+// ViewerRejoin gives a viewer its rejoin token, which replaces any earlier one.
+type ViewerRejoin struct {
+	// For the header Sotto-Rejoin of the viewer's next WHEP offer.
+	Token string `json:"token"`
+}
+
+// Kind implements Event.
+func (*ViewerRejoin) Kind() string { return "rejoin" }
+
+func (*ViewerRejoin) event() {}
 
 // DecodeViewerRequest decodes and validates the body of a viewer's request.
 func DecodeViewerRequest(text []byte) (Request, *Error) {

@@ -4,13 +4,43 @@ package wire
 // (docs/reference/e2ee-protocol.md#viewer-links).
 const FeatureViewers = "viewers"
 
-// ViewerLink creates or revokes the meeting's encrypted viewer link; for hosts.
+// ViewerLink creates, reopens or revokes the meeting's encrypted viewer link; for hosts.
 type ViewerLink struct {
 	// Link ID, a hash of the link's secret.
 	Link string `json:"link" limit:"64 bytes"`
 	// Revoke the link instead of creating it.
 	Revoke bool `json:"revoke,omitempty"`
+	// Let the link admit new viewers again after a removal, instead of creating it.
+	Reopen bool `json:"reopen,omitempty"`
+	// The link existed before the server restarted. It is refused if the server has no record of it.
+	Restore bool `json:"restore,omitempty"`
 }
+
+// AudienceChoice is a host's decision about the viewer links, which a removed participant may have.
+type AudienceChoice string
+
+// The decisions about the audience.
+const (
+	AudienceKeep       AudienceChoice = "keep"       // the links stay as they are
+	AudienceDisconnect AudienceChoice = "disconnect" // the links are revoked
+)
+
+// Values returns the known decisions.
+func (AudienceChoice) Values() []string {
+	return []string{string(AudienceKeep), string(AudienceDisconnect)}
+}
+
+// LinkClosure is why a viewer link admits no new viewers.
+type LinkClosure string
+
+// The reasons for a closed link.
+const (
+	ClosedByLock    LinkClosure = "lock"    // the meeting is locked
+	ClosedByRemoval LinkClosure = "removal" // a participant was removed
+)
+
+// Values returns the known reasons.
+func (LinkClosure) Values() []string { return []string{string(ClosedByLock), string(ClosedByRemoval)} }
 
 // ViewerLinkOK confirms the request. The commit that adds or removes the link's leaf follows.
 type ViewerLinkOK struct{}

@@ -105,7 +105,7 @@ func Events() []Event {
 		&Offer{}, &Slots{}, &Demand{}, &Quality{}, &DataClosed{}, &Media{}, &Joined{}, &Left{}, &Updated{}, &TrackAdded{}, &TrackRemoved{}, &TrackMuted{},
 		&TrackLive{}, &Speaker{}, &Recording{}, &Unrecorded{}, &ChatLine{}, &Removed{}, &Closing{}, &Canceled{},
 		&Lobby{}, &Knocked{}, &KnockOver{}, &DoorChanged{}, &GuardChanged{}, &MetadataChanged{}, &ChatEdited{}, &ChatDeleted{}, &Reaction{}, &RoleChanged{}, &CaptionLine{}, &Breakouts{}, &BreakoutMemberChanged{}, &Moved{},
-		&EncryptionChanged{}, &E2EETask{}, &E2EECommitted{}, &E2EEWelcome{}, &E2EEExcluded{}, &CallChanged{}, &StageChanged{},
+		&EncryptionChanged{}, &E2EETask{}, &E2EECommitted{}, &E2EEWelcome{}, &E2EEExcluded{}, &CallChanged{}, &StageChanged{}, &StageRejoin{},
 		&PollCreated{}, &PollVoted{}, &PollEnded{}, &WhiteboardChanged{}, &Queued{}, &Roster{}, &QuestionsChanged{}, &QuestionPublished{},
 		&RulesChanged{}, &UnmuteAsked{},
 	}

@@ -68,6 +68,7 @@ var audienceKinds = map[token.Audience]grant.Kind{
 	token.Stage:     grant.RejoinToken, // of a guest on the stage
 
 	token.ApplicationCall: grant.ApplicationToken, // of a telephone in an application's room
+	token.ViewerRejoin:    grant.ViewerToken,      // it admits only together with a viewer token or link
 }
 
 var grantEndings = map[string]func(grantScenario){

@@ -147,7 +147,7 @@ func TestTokensEndWithTheirMeeting(t *testing.T) {
 		if len(last.Roster) != 2 {
 			t.Fatalf("one rejoin token has several sessions: %+v", last.Roster)
 		}
-		host.request(3, "moderate", fmt.Sprintf(`,"action":"remove","participant":%q`, last.Participant))
+		host.request(3, "moderate", fmt.Sprintf(`,"action":"remove","participant":%q,"audience":"keep"`, last.Participant))
 		v.join("room_locked", "", first.Pass)
 		v.join("room_locked", "", last.Pass)
 

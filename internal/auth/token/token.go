@@ -40,6 +40,9 @@ const (
 	Ingest Audience = "ingest" // publish into a room over WHIP
 	View   Audience = "view"   // watch a room over WHEP
 
+	// ViewerRejoin is Pass for a viewer, who presents it in addition to a View token or a viewer link.
+	ViewerRejoin Audience = "rewatch"
+
 	// Telephone is Join for a caller of a SIP gateway. After a dial-out, Subject is the participant ID
 	// of the host and Device the ID of the call.
 	Telephone Audience = "telephone"

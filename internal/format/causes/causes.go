@@ -18,6 +18,7 @@ const (
 	E2EERequired  = "e2ee-required"   // forbidden: The meeting or the API key requires end-to-end encryption.
 	E2EEZeroTrust = "e2ee-zero-trust" // forbidden: The encryption of the meeting admits no connector.
 	NoViewers     = "no-viewers"      // forbidden: The organization allows no guests, and so no viewers.
+	LinkClosed    = "link-closed"     // room_locked: A participant was removed, so the viewer link admits no new viewers.
 )
 
 // Requests during a meeting.

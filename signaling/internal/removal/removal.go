@@ -239,7 +239,7 @@ func (l List) IsApplicationTokenForgotten(issuedAtMs int64, now time.Time) bool 
 // may have the time of another clock.
 func (l List) GetNextTime(user string, now time.Time) int64 {
 	return max(now.UnixMilli(), l.records[SubjectKey(user)].AtMs+1, l.users[user]+1, l.records[allUsersKey].AtMs+1,
-		l.records[EndKey].AtMs+1, l.forgottenMs+1, l.restrictions[Newcomers].AtMs+1)
+		l.records[EndKey].AtMs+1, l.forgottenMs+1, l.restrictions[Newcomers].AtMs+1, l.restrictions[ClosedLinks].AtMs+1)
 }
 
 // prune applies the bounds, and returns the records from the oldest to the newest.
@@ -247,13 +247,15 @@ func (l *List) prune(now time.Time) (kept []Record) {
 	all := slices.SortedFunc(maps.Values(l.records), func(a, b Record) int {
 		return cmp.Or(cmp.Compare(b.AtMs, a.AtMs), cmp.Compare(b.Key, a.Key))
 	})
-	var users, stayed, others int
+	var users, stayed, links, others int
 	allUsers := Record{Key: allUsersKey, Cause: ByAdmin}
 	for _, r := range all {
 		age := now.Sub(time.UnixMilli(r.AtMs))
 		switch {
 		case r.Key == EndKey && age <= MaxAge:
 			kept = append(kept, r)
+		case r.Cause == Stayed && age <= MaxAge && isLink(r) && links < maxLinkRecords:
+			links, kept = links+1, append(kept, r)
 		case r.Cause == Stayed && age <= MaxAge && stayed < maxStayed:
 			stayed, kept = stayed+1, append(kept, r)
 		case isUser(r) && age > MaxAge, r.Cause == Stayed, (r.Cause == Ended || r.Cause == RoleChanged) && age > tokenAge:

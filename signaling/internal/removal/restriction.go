@@ -37,6 +37,10 @@ const (
 	EndedBroadcast = "broadcast"
 	// StoppedCaptions keeps clients from resuming the captions connector.
 	StoppedCaptions = "captions"
+	// ClosedLinks keeps new viewers from the viewer links that were issued until its time.
+	ClosedLinks = "closed-links"
+	// RevokedLinks keeps all viewers from those links.
+	RevokedLinks = "revoked-links"
 )
 
 // Restriction is what a removal means for a link that others have too. It holds during the meeting
@@ -92,7 +96,7 @@ func (l List) formatRestrictions(now time.Time) (entries []string) {
 		r := l.restrictions[name]
 		age := now.Sub(time.UnixMilli(r.AtMs))
 		isCurrent := age <= MaxAge || r.Epoch == Lasting && (age <= lastingAge || name == AfterStage)
-		if isCurrent && (len(entries) < maxRestrictions || slices.Contains([]string{Newcomers, Lock, AfterStage, HiddenHistory, EndedBroadcast, StoppedCaptions}, name)) {
+		if isCurrent && (len(entries) < maxRestrictions || slices.Contains([]string{Newcomers, Lock, AfterStage, HiddenHistory, EndedBroadcast, StoppedCaptions, ClosedLinks, RevokedLinks}, name)) {
 			entries = append(entries, detailPrefix+strconv.FormatInt(r.AtMs, 10)+":"+string(Stayed)+":"+restrictionPrefix+strconv.FormatInt(r.Epoch, 10)+":"+name)
 		}
 	}

@@ -282,6 +282,8 @@ export interface ModerateRequest {
   track?: string;
   /** For the action rename: the new name, with the same rules as in join. At most 64 characters. */
   name?: string;
+  /** For the action remove: what happens to the viewer links. If omitted, they admit no new viewers. */
+  audience?: AudienceChoice;
 }
 
 /** Action is a moderation action. */
@@ -301,6 +303,11 @@ export type Action =
   | "make-captioner"
   | "rename"
   | "ask-unmute";
+
+/** AudienceChoice is a host's decision about the viewer links, which a removed participant may have. */
+export type AudienceChoice =
+  | "keep"
+  | "disconnect";
 
 /** AdmitRequest admits or denies clients that wait in the lobby. Hosts only. */
 export interface AdmitRequest {
@@ -766,13 +773,17 @@ export interface CallerVideo {
   problem?: string;
 }
 
-/** ViewerLinkRequest creates or revokes the meeting's encrypted viewer link; for hosts. */
+/** ViewerLinkRequest creates, reopens or revokes the meeting's encrypted viewer link; for hosts. */
 export interface ViewerLinkRequest {
   type: "viewerLink";
   /** Link ID, a hash of the link's secret. At most 64 bytes. */
   link: string;
   /** Revoke the link instead of creating it. */
   revoke?: boolean;
+  /** Let the link admit new viewers again after a removal, instead of creating it. */
+  reopen?: boolean;
+  /** The link existed before the server restarted. It is refused if the server has no record of it. */
+  restore?: boolean;
 }
 
 /** StageRequest invites a viewer of the encrypted viewer link into the meeting, or ends that. Hosts only. */
@@ -1112,6 +1123,8 @@ export interface Participant {
    * for every 100 participants.
    */
   viewers?: number;
+  /** For the entry of a viewer link, why it admits no new viewers; omitted if it does. */
+  closedBy?: LinkClosure;
   /**
    * Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys. A "recorder" is
    * listed in every breakout room and cannot be moderated. A "telephone" is otherwise an ordinary participant.
@@ -1327,6 +1340,11 @@ export interface Track {
   /** Whether the publisher declared the track end-to-end encrypted. */
   encrypted?: boolean;
 }
+
+/** LinkClosure is why a viewer link admits no new viewers. */
+export type LinkClosure =
+  | "lock"
+  | "removal";
 
 /** DataState is the state of a participant's data channels. */
 export type DataState =
@@ -2552,6 +2570,13 @@ export interface StageChangedEvent {
   guests: StageGuest[];
 }
 
+/** StageRejoinEvent gives a guest on the stage the rejoin token with which it returns to the audience. */
+export interface StageRejoinEvent {
+  type: "viewerRejoin";
+  /** For the header Sotto-Rejoin of the guest's next WHEP offer. */
+  token: string;
+}
+
 /** PollCreatedEvent reports a new poll. */
 export interface PollCreatedEvent {
   type: "pollCreated";
@@ -3430,6 +3455,7 @@ export type ServerEvent =
   | E2EEExcludedEvent
   | CallChangedEvent
   | StageChangedEvent
+  | StageRejoinEvent
   | PollCreatedEvent
   | PollVotedEvent
   | PollEndedEvent
@@ -3600,6 +3626,13 @@ export interface StageInvitationEvent {
   invitation: string;
 }
 
+/** ViewerRejoinEvent gives a viewer its rejoin token, which replaces any earlier one. */
+export interface ViewerRejoinEvent {
+  type: "rejoin";
+  /** For the header Sotto-Rejoin of the viewer's next WHEP offer. */
+  token: string;
+}
+
 /** Every request of a viewer. */
 export type ViewerRequest =
   | AskRequest;
@@ -3611,7 +3644,8 @@ export type ViewerEvent =
   | ViewerLanguagesEvent
   | ViewerQuestionsEvent
   | ViewerPublishedEvent
-  | StageInvitationEvent;
+  | StageInvitationEvent
+  | ViewerRejoinEvent;
 
 /** Which reply a viewer's request gets when it is not refused. */
 export interface ViewerReplyTo {
@@ -3627,6 +3661,7 @@ export type Cause =
   | "e2ee-required"
   | "e2ee-zero-trust"
   | "no-viewers"
+  | "link-closed"
   | "participant-gone"
   | "breakout-closed"
   | "breakouts-open"

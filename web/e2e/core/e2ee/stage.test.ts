@@ -5,7 +5,7 @@ import { chromium, Person, sameSecurityCode, Server, until } from '../../lab/ind
 import type { ChromiumBrowser } from '../../lab/index.ts';
 import { Device } from '../../messaging/messaging.mjs';
 import { checkScreen, joinMeeting, laptop, openPreview, phone, press } from '../meetings/meetingui.mjs';
-import { copyViewerLink } from './viewers.mjs';
+import { copyViewerLink, showsText } from './viewers.mjs';
 
 const server = new Server();
 const options = { timeout: 180_000 };
@@ -23,10 +23,11 @@ after(async () => {
 const see = ({ page }: Person, selector: string, hasText = '') => page.locator(selector, { hasText }).first().waitFor();
 const miss = ({ page }: Person, selector: string) => page.locator(selector).first().waitFor({ state: 'detached' });
 const submit = ({ page }: Person) => page.click('dialog[open] [type=submit]');
+const isWatching = (viewer: Person) => until(`${viewer.name} is connected`, () => viewer.do(() => window.sotto?.pc?.connectionState === 'connected'));
 const readChat = (person: Person): Promise<string[]> => person.do(() => window.sotto.state.chat.map(({ text }: { text: string }) => text));
 
 async function askToSpeak(viewer: Person, host: Person): Promise<void> {
-  await until('the viewer is connected', () => viewer.do(() => window.sotto?.pc?.connectionState === 'connected'));
+  await isWatching(viewer);
   await viewer.page.fill('input[name=name]', viewer.name);
   await viewer.page.check('input[name=speak]');
   await press(viewer, 'ask-question');
@@ -93,7 +94,7 @@ test('a viewer comes on stage without the earlier chat or the room’s link, and
   const { epoch } = await ann.encryption();
   await press(ann, 'send-back');
   await ann.page.getByText('Vic was sent back to the audience').waitFor();
-  assert.equal(await ann.page.getByText(/was removed|revoke the link and/).count(), 0);
+  assert.equal(await ann.page.getByText(/was removed/).count(), 0);
   await see(vic, '[data-returned=ended]');
   await until('the keys change', async () => (await ann.encryption()).epoch > epoch);
 
@@ -141,7 +142,86 @@ test('the owner’s second tab comes on stage under the account’s name, and no
     await press(ann, 'send-back');
     await see(tab, '[data-returned=ended]');
   }
+  await askToSpeak(tab, ann);
+  assert.equal(await copyViewerLink(ann), url, 'the link still takes questions');
   await ann.page.reload();
   await joinMeeting(ann);
   assert.equal(await ann.do(() => window.sotto.state.role), 'host');
+  await press(ann, 'questions');
+  await see(ann, 'li.question', 'Tab');
+  await ann.close();
+});
+
+test('a lock keeps out new viewers through a restart, and not a viewer who returns', options, async () => {
+  const ann = await joinMeeting(await openPreview(browser, server, 'Ann'));
+  const url = await copyViewerLink(ann);
+  await press(ann, 'questions', 'allow-questions');
+  const vic = await browser.person('Vic', url, { viewport: laptop });
+  await askToSpeak(vic, ann);
+  await press(ann, 'more', 'lock');
+  await press(ann, 'invite-to-stage');
+  await submit(ann);
+  await press(vic, 'accept-stage');
+  await vic.page.fill('.preview-card input', 'Vic');
+  await joinMeeting(vic);
+  await press(ann, 'send-back');
+  await see(vic, '[data-returned=ended]');
+  await isWatching(vic);
+  assert.equal(await copyViewerLink(ann), url);
+  await showsText(ann, 'It admits no new viewers while the meeting is locked');
+  await see(ann, '.person-notes', 'No new viewers while the meeting is locked');
+  await checkScreen(ann, 'link-locked');
+
+  server.child.kill('SIGTERM');
+  await server.gone;
+  await server.start();
+  await press(vic, 'again');
+  await isWatching(vic);
+  const stranger = await browser.person('Stranger', url, { viewport: laptop });
+  await showsText(stranger, 'This meeting is locked');
+  await Promise.all([ann, vic, stranger].map((person) => person.close()));
+});
+
+test('a removal replaces the viewer link unless the host keeps the audience, and closes it without a decision', options, async () => {
+  const ann = await joinMeeting(await openPreview(browser, server, 'Ann'));
+  const guests: Person[] = [];
+  for (const name of ['Ben', 'Cat', 'Dan']) guests.push(await joinMeeting(await openPreview(browser, server, name, { host: ann })));
+  const [ben, cat, dan] = await Promise.all(guests.map((guest) => guest.do(() => window.sotto.state.me)));
+  const url = await copyViewerLink(ann);
+  const vic = await browser.person('Vic', url, { viewport: laptop });
+  await isWatching(vic);
+  const askToRemove = async (id: string): Promise<void> => {
+    await ann.page.click(`[data-participant="${id}"] [data-action=person]`);
+    await press(ann, 'remove');
+  };
+
+  await askToRemove(ben);
+  await checkScreen(ann, 'remove-replaces-link');
+  await ann.page.check('[name=keep-audience]');
+  await see(ann, '.confirm', 'Ben can still watch');
+  await checkScreen(ann, 'remove-keeps-audience');
+  await press(ann, 'confirm');
+  await miss(ann, `[data-participant="${ben}"]`);
+  await see(ann, '.person-notes', 'Anyone with the link');
+
+  await ann.do((participant) => window.sotto.moderate('remove', participant), cat); // as a tab of release 1.3.0 does
+  await see(ann, '[data-strip=closed-link]');
+  await checkScreen(ann, 'link-closed');
+  const late = await browser.person('Late', url, { viewport: phone });
+  await showsText(late, 'This link admits no new viewers');
+  await checkScreen(late, 'link-closed-viewer');
+  await vic.page.reload();
+  await isWatching(vic);
+  await press(ann, 'reopen-closed-link');
+  await isWatching(late);
+
+  await ann.do(() => void Object.assign(window, { copied: '' }));
+  await askToRemove(dan);
+  await press(ann, 'confirm');
+  await showsText(vic, 'revoked');
+  const { pathname, hash } = new URL(await until('the new link is copied', () => ann.do(() => Reflect.get(window, 'copied') as string)));
+  assert.notEqual(hash, new URL(url).hash);
+  await vic.page.goto(new URL(pathname + hash, url).href);
+  await isWatching(vic);
+  await Promise.all([ann, vic, late, ...guests].map((person) => person.close()));
 });

@@ -220,7 +220,7 @@ test('a late key loses no frame, and a forged or repeated key is refused and cou
   assert.equal((await videoStats(vic)).frames, frames, 'nothing plays without an authentic key')
 })
 
-test('viewers do not hear a breakout room, and a host is warned when it removes a participant', inSuite, async (t) => {
+test('viewers do not hear a breakout room, and a removal closes the link', inSuite, async (t) => {
   const { ann, room } = await hostMeeting(t)
   const ben = await joinAs(t, room, 'Ben', 784)
   await sameSecurityCode([ann, ben])
@@ -241,7 +241,7 @@ test('viewers do not hear a breakout room, and a host is warned when it removes 
   await ann.do(() => window.sotto.ask('breakout.close', {}))
   await watches(vic, [ann, ben])
   await ann.do((participant) => window.sotto.ask('moderate', { action: 'remove', participant }), me)
-  await showsText(ann, 'Ben can still watch with the viewer link')
+  await showsText(ann, 'the viewer link admits no new viewers')
 })
 
 test('the page says why it cannot play, and Zero-Trust has no link', inSuite, async (t) => {

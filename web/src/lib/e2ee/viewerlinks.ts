@@ -133,7 +133,7 @@ export class ViewerLinks {
       this.isResumed = mayResume && interrupted === 'true' && this.heldId !== '';
       if (!this.isResumed) return;
       this.keepUntil = Date.now() + secretLifetimeMs;
-      this.hooks.request('viewerLink', { link: this.heldId }).catch(() => (this.isResumed = false));
+      this.hooks.request('viewerLink', { link: this.heldId, restore: true }).catch(() => (this.isResumed = false));
     } catch {
       // Without storage, the link survives only through the other members.
     }

@@ -54,10 +54,10 @@ export class Whep {
     };
   }
 
-  /** Makes the session. */
-  async open(endpoint: string): Promise<void> {
+  /** Opens the session. `rejoin` is the viewer's rejoin token, if it has one. */
+  async open(endpoint: string, rejoin = ''): Promise<void> {
     const offer = withStereo(await this.pc.createOffer());
-    const response = await this.ask('POST', endpoint, offer.sdp, typeOffer);
+    const response = await this.ask('POST', endpoint, offer.sdp, typeOffer, rejoin ? { 'Sotto-Rejoin': rejoin } : {});
     this.answer = await response.text();
     this.url = new URL(response.headers.get('Location') ?? '', new URL(endpoint, location.href)).href;
     if (this.pc.signalingState === 'closed') { // left meanwhile
@@ -111,7 +111,7 @@ export class Whep {
     if (response.ok) return response;
     const problem = (await response.json().catch(() => null)) as Partial<HTTPError['error']> | null;
     const wait = Number(response.headers.get('Retry-After') ?? 0) * 1000;
-    throw new Failure(problem?.code ?? (response.status >= 502 ? 'network' : 'internal'), `status ${response.status}`, wait || 0);
+    throw new Failure(problem?.code ?? (response.status >= 502 ? 'network' : 'internal'), `status ${response.status}`, wait || 0, problem?.cause);
   }
 }
 

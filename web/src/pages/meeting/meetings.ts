@@ -21,7 +21,7 @@ import { refreshShareOrigin, shareOrigin } from '../../lib/sharing';
 import type { Dialog, Notice, Plan } from '../../lib/meeting/state';
 import { describeDialIn, refreshDialIn } from './telephone/dialing';
 import { trace } from '../../lib/trace';
-import { encryptsViewerLink, obtainViewerLink } from './viewerlink';
+import { encryptsViewerLink, findLinkClosure, obtainViewerLink } from './viewerlink';
 import type { Meeting, MeetingRequest, ResetLinksReply, ResetLinksRequest, TokenReply } from '../../lib/wire';
 
 const dayMs = 86_400_000;
@@ -226,7 +226,8 @@ export class Meetings {
     const encrypted = encryptsViewerLink(this.app.state);
     try {
       const compose = await obtainViewerLink(this.app, encrypted);
-      if (compose) await this.copyShared(compose, t(encrypted ? 'viewerLink.copied' : 'notice.copied.watch'));
+      const closure = findLinkClosure(this.app.state);
+      if (compose) await this.copyShared(compose, t(!encrypted ? 'notice.copied.watch' : closure ? `viewerLink.copied.${closure}` : 'viewerLink.copied'));
     } catch (e) {
       const { code } = failureOf(e);
       if (code === 'forbidden') this.app.notice(t('viewerLink.forbidden'), 'warn');

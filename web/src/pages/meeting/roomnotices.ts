@@ -13,7 +13,7 @@ import type { ControllerContext } from './context';
 import { keyHolderAnnouncer } from './encryption/announcer';
 import { createHandAnnouncer } from './handnotice';
 import type { Recorder } from './recordings/recorder';
-import { warnOfEndedLink, warnOfRemovedMember, watchViewerLinkEnd } from './viewerlink';
+import { warnOfEndedLink, watchViewerLinkEnd } from './viewerlink';
 
 interface NoticeContext extends ControllerContext {
   readonly meetings: { noteLinksReset(): void };
@@ -43,7 +43,6 @@ export function createRoomHooks(app: NoticeContext, getRecorder: () => Recorder)
     came: (name) => isSmall() && app.notice(t('notice.joined', { name })),
     went: (name, removed) => {
       if (removed || isSmall()) app.notice(t(removed ? 'notice.removed' : 'notice.left', { name }));
-      if (removed) warnOfRemovedMember(app, name);
     },
     wrote: (name, text) => app.notice(t('notice.chat', { name, text: text.length > 120 ? `${text.slice(0, 119)}…` : text }), 'chat'),
     back: () => app.notice(t('notice.back')),

@@ -8,8 +8,10 @@ import { sendWithHostToken } from '../../lib/meeting/entry';
 import { allowUnencrypted } from './guard';
 import { t } from '../../ui/i18n';
 import { watchLinkOf } from '../../lib/route';
+import { readTab, writeTab } from '../../lib/settings';
 import { shareOrigin } from '../../lib/sharing';
 import type { State } from '../../lib/meeting/state';
+import type { LinkClosure } from '../../lib/wire';
 
 /** A link that a restart of the group or of the node has interrupted returns within this time. */
 const endDelayMs = 5000;
@@ -19,6 +21,15 @@ export const encryptsViewerLink = ({ encryption: { mode } }: State): boolean => 
 
 /** While a viewer link exists, the node refuses every cause of a fallback. */
 export const hasViewerLink = ({ encryption }: State): boolean => encryption.keyHolders.some(isViewerLink);
+
+/** Returns the ID of the encrypted link, if the meeting has one. */
+export const findViewerLink = ({ encryption }: State): string | undefined => encryption.keyHolders.find(isViewerLink)?.participant;
+
+/** Returns why the encrypted link admits no new viewers, if that is so. */
+export const findLinkClosure = ({ people }: State): LinkClosure | undefined => people.find(({ id }) => isViewerLinkId(id))?.closedBy;
+
+/** Reports whether there is an encrypted link, or this tab has copied an unencrypted one for the room. */
+export const hasSharedViewerLink = (state: State): boolean => hasViewerLink(state) || readTab(`token.viewerLink.${state.room}`) !== '';
 
 /** Null if the code cannot be loaded, as after an upgrade in place. */
 export const loadHostLink = () => import('./questions/hostlink').catch(() => null);
@@ -32,6 +43,7 @@ export async function obtainViewerLink(app: ControllerContext, encrypted: boolea
   }
   if (!await allowUnencrypted(app.room, app.store, 'viewers')) return null;
   const { token, reference = room } = await sendWithHostToken(room, (hostToken) => watchToken(room, hostToken));
+  writeTab(`token.viewerLink.${room}`, 'copied');
   return () => watchLinkOf(reference, token);
 }
 
@@ -43,6 +55,12 @@ export async function revokeViewerLink(app: ControllerContext, link: string): Pr
   } catch (e) {
     app.problem(failureOf(e).code);
   }
+}
+
+/** Lets the link admit new viewers again after a removal. */
+export async function reopenViewerLink(app: ControllerContext): Promise<void> {
+  const link = findViewerLink(app.state);
+  if (link) await app.room.ask('viewerLink', { link, reopen: true }).catch((e: unknown) => app.problem(failureOf(e).code));
 }
 
 /** Returns a function to call with every new state. It calls `ended` when a host's meeting has lost its link. */
@@ -67,9 +85,4 @@ export function watchViewerLinkEnd(ended: (link: string) => void): (s: State) =>
 
 export function warnOfEndedLink(app: ControllerContext, link: string): void {
   if (!encryptsViewerLink(app.state) || !app.room.viewerLinks.hasRevoked(link)) app.notice(t('viewerLink.ended'), 'warn');
-}
-
-/** Every member knows the link's secret, so a removal alone does not stop a participant from watching. */
-export function warnOfRemovedMember(app: ControllerContext, name: string): void {
-  if (app.state.role === 'host' && hasViewerLink(app.state)) app.notice(t('viewerLink.removed', { name }), 'warn');
 }

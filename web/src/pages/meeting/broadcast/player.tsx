@@ -99,6 +99,7 @@ function explainMissingVideo(state: WatchState): { title: string; text?: string 
 }
 
 function describeRefusal({ problem }: WatchState): string {
+  if (problem === 'link_closed') return t('watch.closed');
   return problem === 'room_full' ? t('watch.full') : errorText(problem).message;
 }
 

@@ -16,6 +16,7 @@ import { trace } from '../../../lib/trace';
 import { ViewerFeed } from '../../../lib/meeting/viewerfeed';
 import { ViewerKeys, isViewerFragment } from '../../../lib/meeting/viewerkeys';
 import type { ViewerAlarm } from '../../../lib/meeting/viewerkeys';
+import { readViewerRejoin, storeViewerRejoin } from '../../../lib/meeting/viewerrejoin';
 import { showTrack } from '../../../lib/meeting/picture';
 import { keepAwake } from '../../../lib/meeting/wake';
 import { Whep } from '../../../lib/meeting/whep';
@@ -99,6 +100,7 @@ export class Watching {
     this.video.autoplay = true;
     this.video.playsInline = true;
     setInterval(() => void this.look(), lookMs);
+    this.feed.subscribe((event) => event.type === 'rejoin' && storeViewerRejoin(room, event.token));
     this.store.subscribe((s) => keepAwake(isLive(s)));
   }
 
@@ -154,16 +156,16 @@ export class Watching {
     });
     session.pc.ontrack = () => this.play(session);
     try {
-      await session.open(`/whep/${encodeURIComponent(room)}`);
+      await session.open(`/whep/${encodeURIComponent(room)}`, readViewerRejoin(room));
       if (this.session === session) this.feed.open({ url: session.url, token: session.token });
     } catch (e) {
       if (this.session !== session) return;
-      const { code, retryAfterMs } = failureOf(e);
+      const { code, cause, retryAfterMs } = failureOf(e);
       trace('watch refused', code);
       this.leave();
       if (code === 'room_closed') this.set({ phase: 'ended' });
       else if (access && code === 'not_found') this.rest('interrupted', restMs(this.tries++, 0)); // until the keys say why
-      else if (passing.has(code)) this.rest(code, restMs(this.tries++, retryAfterMs));
+      else if (passing.has(code)) this.rest(cause === 'link-closed' ? 'link_closed' : code, restMs(this.tries++, retryAfterMs));
       else this.set({ phase: 'failed', problem: code });
     }
   }

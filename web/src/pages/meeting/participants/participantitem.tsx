@@ -2,13 +2,15 @@
 // boundary, so that a malformed roster entry cannot remove a key holder's row.
 
 import type { ComponentChildren, VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import type { ConnectorKind, EncryptionMode, GroupMember } from '../../../lib/e2ee/status';
 import { isViewerLinkId } from '../../../lib/e2ee/viewersecret';
 import { chooseName, destinationOf, findParticipant, isPersonRow, looksAlike } from '../../../lib/meeting/rows';
 import type { ParticipantRow } from '../../../lib/meeting/rows';
 import { Avatar } from '../../../ui/components/avatar';
 import { ErrorBoundary } from '../../../ui/components/boundary';
-import { IconButton } from '../../../ui/components/button';
+import { Button, IconButton } from '../../../ui/components/button';
+import { Checkbox } from '../../../ui/components/fields';
 import { Icon } from '../../../ui/components/icon';
 import type { IconName } from '../../../ui/components/icon';
 import { memo } from '../../../ui/components/memo';
@@ -19,12 +21,13 @@ import { summarizeCertification } from '../encryption/certification';
 import { IdentityBadge, describeIdentity } from '../encryption/identity';
 import type { IdentityLabel } from '../encryption/identity';
 import { VideoProblem } from '../telephone/roomsystems';
-import { revokeViewerLink } from '../viewerlink';
+import { hasSharedViewerLink, reopenViewerLink, revokeViewerLink } from '../viewerlink';
 import { AffiliationBadges } from '../waitingroom/affiliation';
 import { listParticipantActions } from './actions';
 import { InlineConfirmation } from './confirmation';
 import { connectorKinds, describeConnector, titleOfRow } from './kinds';
 import { PhoneAvatar } from './phoneavatar';
+import { removeWithAudience } from './removal';
 
 export interface ListedParticipant extends ParticipantRow {
   readonly member: GroupMember | undefined;
@@ -171,12 +174,16 @@ function Broadcast({ app, participant, canModerate, isConfirming }: ItemProps): 
 function ViewerLink({ app, participant, canModerate, isConfirming }: ItemProps): VNode {
   const { glyph, title, note } = connectorKinds.viewers;
   const label = t('viewerLink.revoke');
+  const closure = participant.entry?.closedBy;
   return (
     <>
-      <Service participant={participant} icon={glyph} title={t(title)} notes={`${countViewers(participant)} · ${t(note)}`}>
+      <Service participant={participant} icon={glyph} title={t(title)} notes={`${countViewers(participant)} · ${t(closure ? `viewerLink.closed.${closure}` : note)}`}>
         {canModerate && <IconButton icon="link" label={t('people.watch')} action="copy-viewer-link" onClick={() => void app.meetings.copyWatchLink()} />}
         {canModerate && <IconButton icon="close" label={label} action="revoke-viewer-link" onClick={() => app.requests.confirm(participant.id)} />}
       </Service>
+      {canModerate && closure === 'removal' && !isConfirming && (
+        <div class="row end"><Button small action="reopen-viewer-link" onClick={() => void reopenViewerLink(app)}>{t('viewerLink.reopen')}</Button></div>
+      )}
       {isConfirming && (
         <InlineConfirmation app={app} label={label} question={t('viewerLink.revoke.ask')} action="confirm-revoke" onConfirm={() => void revokeViewerLink(app, participant.id)} />
       )}
@@ -221,10 +228,21 @@ function listRemovalEffects(app: App, participant: ListedParticipant): string[] 
 }
 
 function RemovalConfirmation({ app, participant }: ItemProps): VNode {
+  const [keepsAudience, setKeepsAudience] = useState(false);
+  const name = titleOfRow(participant);
+  const mayHaveLink = participant.kind === 'person' && !participant.entry?.encoder && hasSharedViewerLink(app.state);
+  const remove = (): Promise<void> => (mayHaveLink ? removeWithAudience(app, participant.id, keepsAudience ? 'keep' : 'disconnect') : app.requests.remove(participant.id));
   return (
     <InlineConfirmation
-      app={app} label={t('person.remove')} question={t('people.remove.ask', { name: titleOfRow(participant) })} help={listRemovalEffects(app, participant).join(' ')}
-      confirmLabel={t('people.remove.yes')} onConfirm={() => void app.requests.remove(participant.id)}
-    />
+      app={app} label={t('person.remove')} question={t('people.remove.ask', { name })} help={listRemovalEffects(app, participant).join(' ')}
+      confirmLabel={t('people.remove.yes')} onConfirm={() => void remove()}
+    >
+      {mayHaveLink && (
+        <>
+          <p class="help" role="status">{keepsAudience ? t('people.remove.audience.kept', { name }) : t('people.remove.audience.replaced')}</p>
+          <Checkbox name="keep-audience" label={t('people.remove.audience')} value={keepsAudience} onChange={setKeepsAudience} />
+        </>
+      )}
+    </InlineConfirmation>
   );
 }

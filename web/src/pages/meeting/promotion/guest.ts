@@ -5,6 +5,7 @@ import { failureOf } from '../../../lib/api';
 import { pageEntry } from '../../../lib/meeting/entry';
 import type { Entry } from '../../../lib/meeting/entry';
 import type { State } from '../../../lib/meeting/state';
+import { storeViewerRejoin } from '../../../lib/meeting/viewerrejoin';
 import type { Options } from '../../../lib/route';
 import { forceReload } from '../../../lib/unload';
 import type { App } from '../../app';
@@ -62,6 +63,7 @@ export function enterStage(reference: string, ticket: Ticket, startMeeting: Star
     else void returnToAudience(over === 'failed' ? 'failed' : 'ended', over === 'failed');
   };
   app.store.subscribe(followState);
+  app.room.eventListeners.add((event) => event.type === 'viewerRejoin' && storeViewerRejoin(reference, event.token));
   // This page can enter no other meeting, so any other address needs a new one.
   app.navigation.route.subscribe(() => app.navigation.route.get().watch || void returnToAudience('left', true));
 }

@@ -27,11 +27,11 @@ export function followInvitations(viewer: Watching): void {
   });
 }
 
-export function StagePanel({ viewer }: ViewerProps): VNode | null {
+export function StagePanel({ viewer, state }: ViewerProps): VNode | null {
   const invitation = useStore(openInvitation);
   const reason = useStore(returnReason);
   if (invitation) return <Invitation key={invitation} viewer={viewer} invitation={invitation} />;
-  return reason ? <section class="watch-panel" role="status" data-returned={reason}>{t(`promotion.returned.${reason}`)}</section> : null;
+  return reason && state.phase !== 'resting' ? <section class="watch-panel" role="status" data-returned={reason}>{t(`promotion.returned.${reason}`)}</section> : null;
 }
 
 function Invitation({ viewer, invitation }: { viewer: Watching; invitation: string }): VNode {

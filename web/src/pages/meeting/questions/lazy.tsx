@@ -5,11 +5,12 @@ import { lazy } from '../../../ui/components/lazy';
 import type { ViewProps } from '../../viewprops';
 import { hasViewerLink, loadHostLink } from '../viewerlink';
 
-function loadLazily(name: 'QuestionMark' | 'QuestionStrip' | 'QuestionPanel' | 'HandoverDialog'): (props: ViewProps) => VNode | null {
+function loadLazily(name: 'ClosedLinkStrip' | 'QuestionMark' | 'QuestionStrip' | 'QuestionPanel' | 'HandoverDialog'): (props: ViewProps) => VNode | null {
   const Part = lazy<ViewProps>(() => Promise.all([import('./parts'), loadHostLink()]).then(([parts]) => parts[name]), () => null);
   return (props) => (props.state.role === 'host' || props.state.panel === 'questions' || hasViewerLink(props.state) ? <Part {...props} /> : null);
 }
 
+export const ClosedLinkStrip = loadLazily('ClosedLinkStrip');
 export const QuestionMark = loadLazily('QuestionMark');
 export const QuestionStrip = loadLazily('QuestionStrip');
 export const QuestionPanel = loadLazily('QuestionPanel');

@@ -13,7 +13,7 @@ import { ControlBar } from '../controls/controlbar';
 import { EncryptionStrip, LockButton, WithheldStrip } from '../encryption/indicators';
 import { ParticipantPanel } from '../participants/lazy';
 import { PollPanel, PollStrip } from '../polls/lazy';
-import { QuestionMark, QuestionPanel, QuestionStrip } from '../questions/lazy';
+import { ClosedLinkStrip, QuestionMark, QuestionPanel, QuestionStrip } from '../questions/lazy';
 import { Reactions } from '../stage/overlays';
 import { PictureInPicture } from '../stage/pictureinpicture';
 import { Stage } from '../stage/stage';
@@ -26,7 +26,7 @@ import { BroadcastMark, ExternalMark, KeyHolderMarks, LockedMark, MarkAnnounceme
 import { BlockedAudioStrip, CanceledStrip, ConnectionBanner, InterruptionStrip, SharingStrip } from './strips';
 
 const marks = [LockButton, KeyHolderMarks, RecordingMark, BroadcastMark, ExternalMark, ArchiveMark, LockedMark, QuestionMark];
-const strips = [ConnectionBanner, CanceledStrip, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutLossStrip, BreakoutStrip, RulesStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, QuestionStrip, CaptionStrip, CallStrip];
+const strips = [ConnectionBanner, CanceledStrip, WaitingStrip, EncryptionStrip, WithheldStrip, UnrecordedStrip, BreakoutLossStrip, BreakoutStrip, RulesStrip, SharingStrip, InterruptionStrip, BlockedAudioStrip, PollStrip, ClosedLinkStrip, QuestionStrip, CaptionStrip, CallStrip];
 const panels = { chat: ChatPanel, people: ParticipantPanel, polls: PollPanel, questions: QuestionPanel };
 
 /** With `floatingControls`, it is a small window above another page. */
