@@ -121,7 +121,7 @@ func (s *roomStore) Update(ctx context.Context, f func(*store.Tx) error) error {
 }
 
 func refuseOutage(err error) error {
-	if errors.Is(err, store.ErrUnavailable) {
+	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrUnknown) { // as when a full disk fails the commit
 		return ErrDatabaseUnavailable
 	}
 	return err

@@ -249,6 +249,9 @@ func (s *Service) public(err error, doing string) *wire.Error {
 	if errors.As(err, &e) {
 		return e
 	}
+	if errors.Is(err, context.Canceled) { // the client has left, or the server is stopping
+		return refuse(wire.Unavailable, "the request to "+doing+" was canceled", "try again")
+	}
 	s.log.Error("signaling: "+doing+" failed", slog.Any("error", err))
 	return refuse(wire.Internal, "the server could not "+doing, "try again; if the error persists, contact the server's operator")
 }

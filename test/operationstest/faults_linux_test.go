@@ -161,7 +161,13 @@ func TestFaultFullDisk(t *testing.T) {
 		t.Fatalf("filling the disk: %v", err)
 	}
 	expectedFault{"disk_full", "disk", "is full", "or enlarge it", http.StatusOK}.await(t, r)
-	_, _, _ = r.RunCtl(t, "conferences", "open") // a write that may fail
+	must.WaitFor(t, "a room that the database has no space for", func() bool {
+		status, body := r.Send(t, http.MethodPost, r.URL+"/api/v1/meetings", `{"rules":{"chat":false}}`, "Authorization", "Bearer "+r.ReadOwnerToken(t))
+		if status != http.StatusCreated && (status != http.StatusServiceUnavailable || !strings.Contains(body, `"unavailable"`)) {
+			t.Fatalf("create a room: %d %s", status, body)
+		}
+		return status != http.StatusCreated
+	})
 	must.Succeed(t, os.Remove(filler))
 	awaitRecovery(t, r)
 	if code, _, errs := r.RunCtl(t, "conferences", "open"); code != 0 {
