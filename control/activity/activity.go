@@ -6,6 +6,7 @@
 // Guarantees:
 //   - Recording an entry never blocks on the database and never returns its errors.
 //   - Pending entries and rows written per minute are bounded, whatever unauthenticated clients do.
+//   - The entries of one room or account never displace those of another.
 //   - Lost entries are counted, and the loss gets an entry of its own.
 //   - Entries are retained for the period set in Config and no longer.
 //   - Entries hold IDs, never audio, video or chat content.
@@ -24,8 +25,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/storage/localcopy"
@@ -84,6 +83,8 @@ type Row struct {
 	At    time.Time
 	Times int64 // how often, since the row before it that says the same
 	id    string
+
+	allowance allowanceKey // zero unless it is queued and of the kind Meeting
 }
 
 // Config is where entries go. Fields left zero get the default in brackets.
@@ -102,8 +103,6 @@ type Config struct {
 const (
 	waitingRows = 10000 // in memory, while the database is away
 	rowsAtOnce  = 500   // in a transaction
-	perSecond   = 10    // about meetings, in the long run
-	burst       = 10000 // and at once: everybody comes at nine
 	repeated    = 64    // entries of Often that are told apart at a time
 	adminReads  = 4096  // the same for the kind Admin, whose callers have a role
 	lastWrites  = 2 * time.Second
@@ -114,7 +113,7 @@ const (
 type Stats struct {
 	Waiting  int   `metric:"waiting" help:"Activity log entries queued for writing."`
 	Written  int64 `metric:"written_total" help:"Activity log entries written to the database."`
-	Lost     int64 `metric:"lost_total" help:"Activity log entries dropped because the queue was full."`
+	Lost     int64 `metric:"lost_total" help:"Activity log entries dropped because a room or account exceeded its allowance, or the queue was full."`
 	Failures int64 `metric:"failures_total" help:"Failed writes of the activity log; their entries are retried."`
 }
 
@@ -127,15 +126,15 @@ type Log struct {
 	spool   spool         // guarded by writing
 	writing chan struct{} // holds one element while somebody writes
 
-	mu      sync.Mutex
-	limit   *rate.Limiter
-	number  int64 // of the newest row
-	waiting []Row
-	unsaid  []Row // in the log
-	often   map[Entry]*tally
-	reads   int   // entries of the kind Admin in often
-	lost    int64 // of which there is no entry yet
-	stats   Stats
+	mu         sync.Mutex
+	allowances allowances
+	number     int64 // of the newest row
+	waiting    []Row
+	unsaid     []Row // in the log
+	often      map[Entry]*tally
+	reads      int   // entries of the kind Admin in often
+	lost       int64 // of which there is no entry yet
+	stats      Stats
 }
 
 // tally counts an entry that comes again and again.
@@ -160,25 +159,37 @@ func New(cfg Config) *Log {
 	l := &Log{
 		pruner: newPruner(cfg), spool: spool{names: cfg.Spool.List(segmentPrefix + "*")},
 		cfg: cfg, process: id.New(""), group: run.NewGroup(context.Background()), writing: make(chan struct{}, 1),
-		limit: rate.NewLimiter(perSecond, burst), often: map[Entry]*tally{},
+		allowances: newAllowances(), often: map[Entry]*tally{},
 	}
 	l.group.Go("activity", l.keep)
 	return l
 }
 
-// Add records an entry.
-func (l *Log) Add(e Entry) { l.AddTimes(e, 1) }
+// Add records an entry. One of the kind Meeting uses its room's allowance for that event.
+func (l *Log) Add(e Entry) { l.addEntry(e.Room, e, 1) }
+
+// AddFor is Add with the allowance of another party than the room, such as an account.
+func (l *Log) AddFor(party string, e Entry) { l.addEntry(party, e, 1) }
 
 // AddTimes records something that has happened so often.
-func (l *Log) AddTimes(e Entry, times int64) {
+func (l *Log) AddTimes(e Entry, times int64) { l.addEntry(e.Room, e, times) }
+
+func (l *Log) addEntry(party string, e Entry, times int64) {
 	now := l.cfg.Now()
 	l.mu.Lock()
-	if e.Kind != Meeting || l.limit.AllowN(now, 1) { // whoever has a link can come and go all day, and must not hide others by that
+	defer l.say()
+	switch key := (allowanceKey{party, e.Event}); {
+	case e.Kind != Meeting:
 		l.put(e, now, times)
-	} else {
+	case len(l.waiting) >= waitingRows:
 		l.lose(times)
+	case l.allowances.acquire(key, waitingRows-len(l.waiting), now):
+		l.put(e, now, times)
+		l.waiting[len(l.waiting)-1].allowance = key
+	default:
+		l.stats.Lost += times
+		l.putOften(Entry{Kind: Failure, Event: "activity.lost", Outcome: Failed, Reason: "too many entries of this event", Room: e.Room, Object: e.Event}, time.Minute, now)
 	}
-	l.say()
 }
 
 // Often records an entry that may come as often as somebody likes. The first one has a row at once; those after it that are the same share
@@ -187,6 +198,11 @@ func (l *Log) Often(e Entry, within time.Duration) {
 	now := l.cfg.Now()
 	l.mu.Lock()
 	defer l.say()
+	l.putOften(e, within, now)
+}
+
+// putOften is Often with the lock held.
+func (l *Log) putOften(e Entry, within time.Duration, now time.Time) {
 	key := e
 	if e.Kind == Failure {
 		key.Reason = ""
@@ -397,6 +413,7 @@ func (l *Log) drainQueue(save func([]Row) error) error {
 			return err
 		}
 		l.mu.Lock()
+		l.allowances.release(some)
 		if l.waiting = l.waiting[len(some):]; len(l.waiting) == 0 {
 			l.waiting = nil
 		}

@@ -214,8 +214,8 @@ func TestNobodyWaits(t *testing.T) {
 	}()
 	<-held
 	l := open(t, s, c, nil)
-	for range 12_000 {
-		l.Add(activity.Entry{Kind: activity.Meeting, Event: "participant.joined"})
+	for i := range 12_000 {
+		l.Add(activity.Entry{Kind: activity.Meeting, Event: "participant.joined", Room: fmt.Sprint(i)})
 	}
 	if st := l.Stats(); st.Waiting != 10_000 || st.Lost != 2000 || st.Written != 0 {
 		t.Errorf("%+v", st)

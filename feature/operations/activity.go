@@ -63,14 +63,16 @@ func (d activityLog) close() error {
 func (d activityLog) Witness(e signaling.LifeEvent) {
 	d.usage.countMeetingEvent(e)
 	out := activity.Entry{Kind: activity.Meeting, Event: eventNames[e.Type], Room: e.Room, Reason: e.Why, Actor: actorID(e.Who)}
+	party := e.Room
 	switch e.Type {
 	case signaling.MeetingOpened:
-		out.Event = "meeting.opened"
+		out.Event, party = "meeting.opened", cmp.Or(e.Who.Account, e.Why)
 		if e.From != "" { // the owner token does not identify a person
 			out.Source = refusals.FormatSource(e.From)
 		}
 	case signaling.ParticipantJoined, signaling.ParticipantLeft:
-		out.Object = e.Who.ID
+		// Guests must not hide the join of an account, by which a legal hold finds its recordings.
+		out.Object, party = e.Who.ID, e.Room+" "+e.Who.Account
 	case signaling.RecordingStarted:
 		out.Actor, out.Object = actorID(e.By), e.By.ID
 	case signaling.Moderated:
@@ -85,7 +87,7 @@ func (d activityLog) Witness(e signaling.LifeEvent) {
 		refusals.Record(d.Log, "join", e.Why, e.From)
 		return
 	}
-	d.Add(out)
+	d.AddFor(party, out)
 }
 
 // actorID returns the account ID, or the participant ID of a guest.
