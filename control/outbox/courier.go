@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -16,8 +17,8 @@ var (
 	getState = Domain.Query(`SELECT due, failures, failing_since, last_error, gone FROM webhook_endpoint WHERE id = ?`)
 	putState = Domain.Query(`INSERT INTO webhook_endpoint (id, due, failures, failing_since, last_error, gone) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (id) DO UPDATE SET due = excluded.due, failures = excluded.failures, failing_since = excluded.failing_since, last_error = excluded.last_error, gone = excluded.gone`)
-	getNextEvent  = Domain.Query(`SELECT id, created, due, attempts, body FROM webhook_event WHERE endpoint = ? ORDER BY due, id LIMIT 1`)
-	postponeEvent = Domain.Query(`UPDATE webhook_event SET due = ?, attempts = ? WHERE endpoint = ? AND id = ?`)
+	getNextEvent  = Domain.Query(`SELECT id, created, due, attempts, body FROM webhook_event WHERE endpoint = ? AND deferred = 0 ORDER BY due, id LIMIT 1`)
+	postponeEvent = Domain.Query(`UPDATE webhook_event SET due = ?, attempts = ?, deferred = 0 WHERE endpoint = ? AND id = ?`)
 	deleteEvent   = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ? AND id = ?`)
 	deleteExpired = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ? AND created < ?`)
 	deleteQueue   = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ?`)
@@ -51,6 +52,8 @@ type courier struct {
 	outbox *Outbox
 	wake   chan struct{}
 	log    *slog.Logger
+
+	lastTopic string // of the last deferred event that was sent
 }
 
 // state is a row of webhook_endpoint.
@@ -116,6 +119,7 @@ func (c *courier) deliverNext(ctx context.Context) (wait time.Duration, err erro
 		c.outbox.givenUp.Add(dropped)
 		return wait, nil
 	}
+	c.lastTopic = cmp.Or(e.topic, c.lastTopic)
 	r := c.post(ctx, e)
 	var before state
 	// A request that shutdown has interrupted only gives the lease back.
@@ -146,10 +150,22 @@ func (c *courier) dropIfDisabled(tx *store.Tx) (int64, error) {
 	return tx.Exec(deleteQueue, c.id())
 }
 
+// findNext returns the first event in line, or a deferred one if that is not due. Only a deferred event has
+// its topic.
+func (c *courier) findNext(tx *store.Tx, now time.Time) (e event, due int64, err error) {
+	err = tx.One(getNextEvent, []any{c.id()}, &e.id, &e.created, &due, &e.attempts, &e.body)
+	if errors.Is(err, store.ErrNone) || err == nil && e.attempts > 0 && due > store.Micros(now) {
+		if deferred, err := findDeferred(tx, c.id(), c.lastTopic); !errors.Is(err, store.ErrNone) {
+			return deferred, 0, err
+		}
+	}
+	return e, due, err
+}
+
 // lease returns the next event and reserves the endpoint for its request.
 func (c *courier) lease(tx *store.Tx, now time.Time) (e event, wait time.Duration, err error) {
-	var due int64
-	if err := tx.One(getNextEvent, []any{c.id()}, &e.id, &e.created, &due, &e.attempts, &e.body); errors.Is(err, store.ErrNone) {
+	e, due, err := c.findNext(tx, now)
+	if errors.Is(err, store.ErrNone) {
 		return e, pollInterval, nil
 	} else if err != nil {
 		return e, 0, err

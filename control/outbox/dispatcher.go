@@ -63,26 +63,28 @@ func NewDispatcher(cfg DispatcherConfig) *Dispatcher {
 	return &Dispatcher{cfg, shared, make(chan struct{}, 1)}
 }
 
-// Enqueue adds an event in the transaction of its cause, or counts it as given up if the queue is
-// full. Call Wake after the commit.
-func (d *Dispatcher) Enqueue(tx *store.Tx, name, kind string, at time.Time, data any) error {
+// Enqueue adds an event in the transaction of its cause. A full queue gives up the newest event of the topic
+// that has the most. Call Wake after the commit.
+func (d *Dispatcher) Enqueue(tx *store.Tx, name, topic, kind string, at time.Time, data any) error {
 	body, err := json.Marshal(payload{kind, at.UTC(), data})
 	if err != nil {
 		return err
 	}
-	return d.enqueueEvent(tx, name, event{id: id.New("msg_"), created: store.Micros(at), body: body})
+	return d.enqueueEvent(tx, name, event{id: id.New("msg_"), topic: topic, created: store.Micros(at), body: body}, nil)
 }
 
-func (d *Dispatcher) enqueueEvent(tx *store.Tx, name string, e event) error {
+func (d *Dispatcher) enqueueEvent(tx *store.Tx, name string, e event, waiting backlogs) error {
 	var queued int
 	if err := tx.One(countEvents, []any{d.cfg.Prefix + name}, &queued); err != nil {
 		return err
 	}
 	if queued >= MaxQueued {
 		d.shared.givenUp.Add(1)
-		return nil
+		if evicted, err := evictForTopic(tx, d.cfg.Prefix+name, e.topic); err != nil || !evicted {
+			return err
+		}
 	}
-	_, err := tx.Exec(insertEvent, d.cfg.Prefix+name, e.id, e.created, e.created, e.body)
+	_, err := waiting.addEvent(tx, d.cfg.Prefix+name, e)
 	return err
 }
 
@@ -172,14 +174,16 @@ func (d *Dispatcher) listQueues(ctx context.Context) (queues []dueQueue, err err
 // deliverDue returns when an endpoint has no event that is due.
 func (d *Dispatcher) deliverDue(ctx context.Context, queue string) {
 	name := queue[len(d.cfg.Prefix):]
+	// The failures of a receiver concern its owner, who reads them in its status.
+	c := &courier{outbox: d.shared, log: slog.New(slog.DiscardHandler)}
 	for wait := time.Duration(0); wait == 0 && ctx.Err() == nil; {
 		endpoint, err := d.cfg.Resolve(ctx, name)
 		if errors.Is(err, ErrNoEndpoint) {
 			wait, err = pollInterval, d.cfg.Store.Update(ctx, func(tx *store.Tx) error { return d.Remove(tx, name) })
 		} else if err == nil {
-			// The failures of a receiver concern its owner, who reads them in its status.
-			endpoint.Name = queue
-			wait, err = (&courier{Endpoint: endpoint, outbox: d.shared, log: slog.New(slog.DiscardHandler)}).deliverNext(ctx)
+			c.Endpoint = endpoint
+			c.Name = queue
+			wait, err = c.deliverNext(ctx)
 		}
 		if err != nil {
 			d.cfg.Log.Debug("webhook delivery postponed", "webhook", name, "err", err)

@@ -24,7 +24,7 @@ func TestDispatcher(t *testing.T) {
 			t.Helper()
 			if err := db.Update(t.Context(), func(tx *store.Tx) (err error) {
 				for _, kind := range kinds {
-					if err := d.Enqueue(tx, name, kind, time.Now(), nil); err != nil {
+					if err := d.Enqueue(tx, name, "", kind, time.Now(), nil); err != nil {
 						return err
 					}
 				}

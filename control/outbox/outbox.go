@@ -9,6 +9,7 @@
 //   - Delivery is at least once. An endpoint has one request in flight, however many processes share
 //     the database, and any of them delivers the events of the others.
 //   - Dropped events are counted.
+//   - The events of one room or space never displace those of another, and at most 100 go before them.
 //   - Nothing of a URL but its host is logged or stored.
 package outbox
 
@@ -19,6 +20,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -39,13 +41,15 @@ var migrations embed.FS
 var Domain = store.NewDomain("webhooks", migrations)
 
 var (
-	insertEvent = Domain.Query(`INSERT INTO webhook_event (endpoint, id, created, due, attempts, body) VALUES (?, ?, ?, ?, 0, ?) ON CONFLICT (endpoint, id) DO NOTHING`)
+	insertEvent = Domain.Query(`INSERT INTO webhook_event (endpoint, id, created, due, attempts, body, topic, deferred) VALUES (?, ?, ?, ?, 0, ?, ?, ?) ON CONFLICT (endpoint, id) DO NOTHING`)
 	countEvents = Domain.Query(`SELECT count(*) FROM webhook_event WHERE endpoint = ?`)
 	listQueues  = Domain.Query(`SELECT endpoint, max(created) FROM webhook_event GROUP BY endpoint`)
 )
 
 const (
 	maxUnwritten = 10_000 // events in memory while the database is unavailable
+	// backlogPause follows a write that deferred events, because counting a backlog takes long.
+	backlogPause = 100 * time.Millisecond
 	// shutdownGrace is how long Close delivers, and then how long it writes.
 	shutdownGrace = 2 * time.Second
 	// abandonedAfter is the age at which the queue of an endpoint that is no longer configured is deleted.
@@ -74,7 +78,7 @@ type Subscribers interface {
 	// ListEndpoints returns the Dispatcher's endpoints for a subscriber, or for AllSubscribers.
 	ListEndpoints(tx *store.Tx, subscriber string) ([]string, error)
 	Wake()
-	enqueueEvent(tx *store.Tx, name string, e event) error
+	enqueueEvent(tx *store.Tx, name string, e event, waiting backlogs) error
 }
 
 // Outbox queues and delivers events. It is safe for concurrent use.
@@ -90,9 +94,10 @@ type Outbox struct {
 	closeOnce                sync.Once
 	queued                   chan struct{}
 
-	mu        sync.Mutex
-	unwritten []event
-	last      int64 // creation time of the last event
+	mu          sync.Mutex
+	unwritten   []event
+	unwrittenOf map[string]int // by topic
+	last        int64          // creation time of the last event
 
 	delivered, failures, refused, givenUp atomic.Int64
 }
@@ -105,7 +110,7 @@ type payload struct {
 }
 
 type event struct {
-	id, kind          string
+	id, kind, topic   string
 	created, attempts int64
 	body              []byte
 	condition         Condition // nil: always
@@ -119,7 +124,7 @@ func New(cfg Config) *Outbox {
 		transport.ForceAttemptHTTP2 = true
 		cfg.Transport = transport
 	}
-	o := &Outbox{cfg: cfg, closing: make(chan struct{}), written: make(chan struct{}), queued: make(chan struct{}, 1)}
+	o := &Outbox{cfg: cfg, closing: make(chan struct{}), written: make(chan struct{}), queued: make(chan struct{}, 1), unwrittenOf: map[string]int{}}
 	o.writeCtx, o.stopWrites = context.WithCancel(context.Background())
 	o.deliverCtx, o.stopDelivery = context.WithCancel(context.Background())
 	for _, e := range cfg.Endpoints {
@@ -153,12 +158,12 @@ func (o *Outbox) Send(kind string, at time.Time, data any) error {
 // SendIf is Send with a condition. Conditions run in the order of the calls, whether or not an
 // endpoint subscribes to the event.
 func (o *Outbox) SendIf(kind string, at time.Time, data any, condition Condition) error {
-	return o.SendTo("", kind, at, data, condition)
+	return o.SendTo("", "", kind, at, data, condition)
 }
 
-// SendTo is SendIf for an event that a subscriber also gets. Without a subscriber and without endpoints,
-// it does nothing.
-func (o *Outbox) SendTo(subscriber, kind string, at time.Time, data any, condition Condition) error {
+// SendTo is SendIf for an event that a subscriber also gets, or whose topic is a room. Without a subscriber
+// and without endpoints, it does nothing.
+func (o *Outbox) SendTo(subscriber, topic, kind string, at time.Time, data any, condition Condition) error {
 	if subscriber == "" && len(o.couriers) == 0 {
 		return nil
 	}
@@ -168,18 +173,25 @@ func (o *Outbox) SendTo(subscriber, kind string, at time.Time, data any, conditi
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.unwritten) >= maxUnwritten {
+	if free := maxUnwritten - len(o.unwritten); free <= 0 || topic != "" && o.unwrittenOf[topic] >= free {
 		o.givenUp.Add(1)
 		return nil
 	}
+	o.unwrittenOf[topic]++
 	o.last = max(o.last+1, store.Micros(time.Now())) // distinct, because it orders the queue
-	o.unwritten = append(o.unwritten, event{id: id.New("msg_"), kind: kind, created: o.last, body: body, condition: condition, subscriber: subscriber})
+	o.unwritten = append(o.unwritten, event{id: id.New("msg_"), kind: kind, topic: topic, created: o.last, body: body, condition: condition, subscriber: subscriber})
 	signal(o.queued)
 	return nil
 }
 
 func (o *Outbox) write(ctx context.Context) {
-	if err := o.cfg.Store.Update(ctx, o.deleteAbandoned); err != nil && ctx.Err() == nil {
+	if err := o.cfg.Store.Update(ctx, func(tx *store.Tx) error {
+		// The event of this start says that earlier meetings are over, so it must not overtake theirs.
+		if _, err := tx.Exec(endDeferrals); err != nil {
+			return err
+		}
+		return o.deleteAbandoned(tx)
+	}); err != nil && ctx.Err() == nil {
 		o.cfg.Log.Warn("webhook queues not pruned", "err", err)
 	}
 	for last := false; !last; {
@@ -227,17 +239,34 @@ func (o *Outbox) flush(ctx context.Context) error {
 	if len(events) == 0 {
 		return nil
 	}
+	var before, after backlogs
+	if err := o.cfg.Store.Poll(ctx, func(tx *store.Tx) (err error) {
+		before, err = readBacklogs(tx, events)
+		return err
+	}); err != nil {
+		return err
+	}
+	var dropped int64
 	if err := o.cfg.Store.Update(ctx, func(tx *store.Tx) error {
+		after, dropped = maps.Clone(before), 0
 		for _, e := range events {
-			if err := o.writeEvent(tx, e); err != nil {
+			n, err := o.writeEvent(tx, e, after)
+			if err != nil {
 				return err
 			}
+			dropped += n
 		}
 		return nil
 	}); err != nil {
 		return err
 	}
+	o.givenUp.Add(dropped)
 	o.mu.Lock()
+	for _, e := range events {
+		if o.unwrittenOf[e.topic]--; o.unwrittenOf[e.topic] == 0 {
+			delete(o.unwrittenOf, e.topic)
+		}
+	}
 	o.unwritten = append([]event(nil), o.unwritten[len(events):]...)
 	o.mu.Unlock()
 	for _, c := range o.couriers {
@@ -246,33 +275,39 @@ func (o *Outbox) flush(ctx context.Context) error {
 	if slices.ContainsFunc(events, o.hasSubscriber) {
 		o.cfg.Subscribers.Wake()
 	}
+	if after.hasDeferred() {
+		run.Sleep(ctx, backlogPause)
+	}
 	return nil
 }
 
-func (o *Outbox) writeEvent(tx *store.Tx, e event) error {
+// writeEvent returns the number of configured endpoints whose queue had no place for the event.
+func (o *Outbox) writeEvent(tx *store.Tx, e event, waiting backlogs) (dropped int64, _ error) {
 	if e.condition != nil {
 		if send, err := e.condition(tx); err != nil || !send {
-			return err
+			return 0, err
 		}
 	}
 	for _, c := range o.couriers {
 		if !c.wants(e.kind) {
 			continue
 		}
-		if _, err := tx.Exec(insertEvent, c.id(), e.id, e.created, e.created, e.body); err != nil {
-			return err
+		if added, err := waiting.addEvent(tx, c.id(), e); err != nil {
+			return 0, err
+		} else if !added {
+			dropped++
 		}
 	}
 	if !o.hasSubscriber(e) {
-		return nil
+		return dropped, nil
 	}
 	names, err := o.cfg.Subscribers.ListEndpoints(tx, e.subscriber)
 	for _, name := range names {
 		if err == nil {
-			err = o.cfg.Subscribers.enqueueEvent(tx, name, e)
+			err = o.cfg.Subscribers.enqueueEvent(tx, name, e, waiting)
 		}
 	}
-	return err
+	return dropped, err
 }
 
 func (o *Outbox) hasSubscriber(e event) bool { return e.subscriber != "" && o.cfg.Subscribers != nil }

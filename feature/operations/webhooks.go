@@ -54,7 +54,7 @@ func newWebhooks(cfg EventsConfig, announceStart bool) (*outbox.Outbox, error) {
 		obs.Expose(cfg.Metrics, "sotto_webhooks", func() (webhook.Stats, error) { return s.Stats(), nil })
 	}
 	if announceStart {
-		err = s.SendTo(outbox.AllSubscribers, "server.started", time.Now(), struct{}{}, nil)
+		err = s.SendTo(outbox.AllSubscribers, "", "server.started", time.Now(), struct{}{}, nil)
 	}
 	return s, err
 }
@@ -128,7 +128,7 @@ func (w webhookListener) Witness(e signaling.LifeEvent) {
 	if p := e.Who; p.ID != "" {
 		data.Participant = &webhookParticipant{ID: p.ID, Name: p.Name, Role: string(p.Role), Domain: p.Domain, Metadata: p.Metadata, Subject: p.Subject}
 	}
-	if err := w.sender.SendTo(e.Application, kind, e.At, data, nil); err != nil {
+	if err := w.sender.SendTo(e.Application, e.Room, kind, e.At, data, nil); err != nil {
 		w.log.Error("webhook not sent", "err", err)
 	}
 }

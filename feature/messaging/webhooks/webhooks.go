@@ -70,7 +70,7 @@ const (
 
 // Queue stores and delivers events by webhook ID.
 type Queue interface {
-	Enqueue(tx *store.Tx, webhook, kind string, at time.Time, data any) error
+	Enqueue(tx *store.Tx, webhook, space, kind string, at time.Time, data any) error
 	Wake()
 	Remove(tx *store.Tx, webhook string) error
 	// Describe sets the delivery state of a webhook.
@@ -239,7 +239,7 @@ func (s *Service) Observe(tx *store.Tx, c spaces.Change) error {
 	for _, r := range records {
 		if err == nil && (len(r.Events) == 0 || slices.Contains(r.Events, kind)) && spaces.IsVisible(c.Space, r.Account, m) {
 			s.inUse.Store(true)
-			err = s.cfg.Queue.Enqueue(tx, r.ID, kind, time.Now(), wire.WebhookData{
+			err = s.cfg.Queue.Enqueue(tx, r.ID, c.Space.ID, kind, time.Now(), wire.WebhookData{
 				Webhook: r.ID, Account: r.Account, Space: c.Space.ID, Sequence: m.Sequence, Sender: m.Sender, Thread: m.Thread, Accounts: m.Accounts,
 			})
 		}

@@ -113,7 +113,7 @@ func (e *export) enqueue(tx *store.Tx) error {
 	if len(e.sessions) == 0 {
 		return nil
 	}
-	return e.partner.queue.Enqueue(tx, hashText(e.settings.PartnerURL), "quality.reported", e.at, map[string]any{"sessions": e.sessions})
+	return e.partner.queue.Enqueue(tx, hashText(e.settings.PartnerURL), "", "quality.reported", e.at, map[string]any{"sessions": e.sessions})
 }
 
 // announce audits the export and starts its delivery. Call it after the commit.
