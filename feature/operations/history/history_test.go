@@ -236,8 +236,8 @@ func TestALargeMeetingHasBoundedWrites(t *testing.T) {
 			}
 		}
 	}
-	for i := range maxTracked + 5 {
-		tracker.addEvent(signaling.LifeEvent{Type: signaling.ParticipantLeft, Room: "room", Who: signaling.Person{ID: fmt.Sprint("p_", i)}, At: start})
+	for i := range maxTracked - len(tracker.segments) + 5 {
+		tracker.addEvent(signaling.LifeEvent{Type: signaling.ParticipantLeft, Room: fmt.Sprint(i), Who: signaling.Person{ID: fmt.Sprint("p_", i)}, At: start})
 	}
 	if got := must.Get(tracker.readStats())(t); got.Tracked != maxTracked || got.Dropped != 5 {
 		t.Errorf("%+v", got)

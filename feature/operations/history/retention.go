@@ -14,15 +14,22 @@ import (
 // maxStoredSegments bounds the history at about 1 GB.
 const maxStoredSegments = 250_000
 
+const deleteBatch = 1000 // segments in a transaction
+
+// roomShare divides the limit into what one room keeps while the history is full.
+const roomShare = 10
+
 var (
-	countSegments  = Domain.Query(`SELECT count(*) FROM history_segment`)
-	countMeetings  = Domain.Query(`SELECT count(*) FROM history_meeting WHERE seen < ?`)
-	findOldest     = Domain.Query(`SELECT id FROM history_meeting WHERE started < ? AND seen < ? ORDER BY started LIMIT 1`)
-	deleteSegments = Domain.Query(`DELETE FROM history_segment WHERE id IN (SELECT id FROM history_segment WHERE meeting = ? LIMIT 1000)`)
-	deleteMeeting  = Domain.Query(`DELETE FROM history_meeting WHERE id = ? AND NOT EXISTS (SELECT 1 FROM history_segment WHERE meeting = ?)`)
-	listAccounts   = Domain.Query(`SELECT account FROM history_segment WHERE account > '' UNION SELECT organizer FROM history_meeting WHERE organizer > ''`)
-	eraseNames     = Domain.Query(`UPDATE history_segment SET name = '', search = '', account = '' WHERE account = ?`)
-	eraseTitles    = Domain.Query(`UPDATE history_meeting SET title = '', search = '', organizer = '' WHERE organizer = ?`)
+	countSegments    = Domain.Query(`SELECT count(*) FROM history_segment`)
+	countMeetings    = Domain.Query(`SELECT count(*) FROM history_meeting WHERE seen < ?`)
+	findOldest       = Domain.Query(`SELECT id FROM history_meeting WHERE started < ? AND seen < ? ORDER BY started LIMIT 1`)
+	findLargestRoom  = Domain.Query(`SELECT m.room, count(*) FROM history_segment s JOIN history_meeting m ON m.id = s.meeting GROUP BY m.room ORDER BY 2 DESC LIMIT 1`)
+	findOldestOfRoom = Domain.Query(`SELECT id FROM history_meeting WHERE room = ? ORDER BY started LIMIT 1`)
+	deleteSegments   = Domain.Query(`DELETE FROM history_segment WHERE id IN (SELECT id FROM history_segment WHERE meeting = ? LIMIT ?)`)
+	deleteMeeting    = Domain.Query(`DELETE FROM history_meeting WHERE id = ? AND NOT EXISTS (SELECT 1 FROM history_segment WHERE meeting = ?)`)
+	listAccounts     = Domain.Query(`SELECT account FROM history_segment WHERE account > '' UNION SELECT organizer FROM history_meeting WHERE organizer > ''`)
+	eraseNames       = Domain.Query(`UPDATE history_segment SET name = '', search = '', account = '' WHERE account = ?`)
+	eraseTitles      = Domain.Query(`UPDATE history_meeting SET title = '', search = '', organizer = '' WHERE organizer = ?`)
 )
 
 // EraseAccount removes the name, the ID and the meeting titles of USER or USER@DOMAIN from the history.
@@ -57,6 +64,15 @@ func (h *History) prune(ctx context.Context, now time.Time, limit int64) error {
 			}
 		}
 	}
+	for stored > limit {
+		deleted, err := h.trimLargestRoom(ctx, stored-limit, limit/roomShare)
+		if err != nil {
+			return err
+		}
+		if stored -= deleted; deleted == 0 {
+			break
+		}
+	}
 	for days := h.cfg.Settings().KeepDays; ; {
 		before := store.Micros(trusted.AddDate(0, 0, -days))
 		if days == 0 || stored > limit {
@@ -75,6 +91,37 @@ func (h *History) prune(ctx context.Context, now time.Time, limit int64) error {
 	}
 }
 
+// trimLargestRoom deletes up to excess segments of the room that has the most, and leaves it its share. Anyone
+// with a link can add segments to a room, and must not push out the meetings of the others.
+func (h *History) trimLargestRoom(ctx context.Context, excess, share int64) (deleted int64, err error) {
+	var room string
+	var segments int64
+	err = h.cfg.Database.View(ctx, func(tx *store.Tx) error { return tx.One(findLargestRoom, nil, &room, &segments) })
+	for excess = min(excess, segments-max(share, deleteBatch)); err == nil && deleted < excess; {
+		var batch int64
+		err = h.cfg.Database.Update(ctx, func(tx *store.Tx) (err error) {
+			var meeting string
+			if err = tx.One(findOldestOfRoom, []any{room}, &meeting); err == nil {
+				batch, err = deleteFromMeeting(tx, meeting, min(deleteBatch, excess-deleted))
+			}
+			return err
+		})
+		deleted += batch
+	}
+	if errors.Is(err, store.ErrNone) { // another node is pruning too
+		err = nil
+	}
+	return deleted, err
+}
+
+// deleteFromMeeting deletes some segments of a meeting, and the meeting with the last of them.
+func deleteFromMeeting(tx *store.Tx, meeting string, count int64) (segments int64, err error) {
+	if segments, err = tx.Exec(deleteSegments, meeting, count); err == nil {
+		_, err = tx.Exec(deleteMeeting, meeting, meeting)
+	}
+	return segments, err
+}
+
 // deleteOldest deletes a batch of the oldest meeting that ended before a time.
 func (h *History) deleteOldest(ctx context.Context, before int64) (segments int64, err error) {
 	var meeting string
@@ -82,9 +129,7 @@ func (h *History) deleteOldest(ctx context.Context, before int64) (segments int6
 		return 0, err
 	}
 	err = h.cfg.Database.Update(ctx, func(tx *store.Tx) (err error) {
-		if segments, err = tx.Exec(deleteSegments, meeting); err == nil {
-			_, err = tx.Exec(deleteMeeting, meeting, meeting)
-		}
+		segments, err = deleteFromMeeting(tx, meeting, deleteBatch)
 		return err
 	})
 	return segments, err

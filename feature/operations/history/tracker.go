@@ -54,24 +54,27 @@ type tracker struct {
 	mu       sync.Mutex
 	segments map[segmentKey]*segment
 	meetings map[string]interval // by room
+	tracked  map[string]int      // segments by room
 	stats    stats
 }
 
 func newTracker(node string) *tracker {
-	return &tracker{node: node, segments: map[segmentKey]*segment{}, meetings: map[string]interval{}}
+	return &tracker{node: node, segments: map[segmentKey]*segment{}, meetings: map[string]interval{}, tracked: map[string]int{}}
 }
 
-// touchSegment returns the segment to change, or nil if it has ended or memory is full. The lock is held.
+// touchSegment returns the segment to change, or nil if it has ended or its room holds as many segments as
+// remain free for the others. The lock is held.
 func (t *tracker) touchSegment(room string, who signaling.Person, joined, now time.Time) *segment {
 	key := segmentKey{room, who.ID}
 	s := t.segments[key]
 	switch {
-	case s == nil && len(t.segments) >= maxTracked:
+	case s == nil && t.tracked[room] >= maxTracked-len(t.segments):
 		t.stats.Dropped++
 		return nil
 	case s == nil:
 		s = &segment{segmentKey: key, id: id.New(""), name: who.Name, account: who.Account, joined: joined, seen: joined}
 		t.segments[key] = s
+		t.tracked[room]++
 	case s.reason != "":
 		return nil
 	}
@@ -131,6 +134,9 @@ func (t *tracker) listDue(now time.Time, all bool) (copies []segment) {
 			due = append(due, s)
 		case !changed && ended:
 			delete(t.segments, key)
+			if t.tracked[key.room]--; t.tracked[key.room] == 0 {
+				delete(t.tracked, key.room)
+			}
 		}
 	}
 	slices.SortFunc(due, func(a, b *segment) int { return cmp.Or(a.writtenAt.Compare(b.writtenAt), a.joined.Compare(b.joined)) })
