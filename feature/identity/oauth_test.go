@@ -180,6 +180,9 @@ func TestDeviceAuthorizationRate(t *testing.T) {
 			}
 		}
 		r.expectOAuthRefusal(app.post(oauth.DevicePath), oauth.SlowDown, "too many")
+		if got := r.registerApp(alice, wire.GrantDeviceCode, "profile").post(oauth.DevicePath); got.UserCode == "" {
+			r.Errorf("another client: %+v", got)
+		}
 		r.clock.advance(time.Second)
 		if got := app.post(oauth.DevicePath); got.UserCode == "" {
 			r.Errorf("a second later: %+v", got)

@@ -72,9 +72,9 @@ func (j *AuditLog) AdminRefused(caller wire.Caller, reason string) {
 // allowRefusal reports whether a refusal may be recorded, and returns a suffix for its reason.
 func (j *AuditLog) allowRefusal(caller wire.Caller) (note string, ok bool) {
 	if caller.User == "" {
-		return j.anonymous.Admit()
+		return j.anonymous.Admit("")
 	}
-	return j.authenticated.Admit()
+	return j.authenticated.Admit(caller.User + "@" + caller.Domain)
 }
 
 func (j *AuditLog) enqueue(event string, caller wire.Caller, outcome audit.Outcome, reason string) {

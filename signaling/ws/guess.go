@@ -18,11 +18,13 @@ import (
 // total. At one guess per second, finding one of a hundred meetings takes four months. Meeting links
 // are not affected.
 const (
-	guessEvery    = 30 * time.Second // for one source
-	guessBurst    = 10
-	guessAllEvery = time.Second // for all sources together
-	guessAllBurst = 300
-	maxGuessers   = 4096
+	guessEvery     = 30 * time.Second // for one source
+	guessBurst     = 10
+	guessSiteEvery = 3 * time.Second // for an IPv6 /48, whose sources could otherwise use up the total
+	guessSiteBurst = 100
+	guessAllEvery  = time.Second // for all sources together
+	guessAllBurst  = 300
+	maxGuessers    = 4096
 	// A wrong code counts once in this time. Repeating it gains a guesser nothing, and is what the
 	// holders of an old invitation do.
 	guessMemory   = time.Hour
@@ -35,6 +37,7 @@ type guesses struct {
 	mu      sync.Mutex
 	all     *rate.Limiter
 	sources *ratelimit.Keyed[netip.Prefix, rate.Limiter]
+	sites   *ratelimit.Keyed[netip.Prefix, rate.Limiter]
 	codes   *ratelimit.Keyed[string, time.Time] // when a wrong code counts again
 }
 
@@ -42,6 +45,7 @@ func newGuesses() *guesses {
 	return &guesses{
 		all:     rate.NewLimiter(rate.Every(guessAllEvery), guessAllBurst),
 		sources: ratelimit.NewBuckets[netip.Prefix](maxGuessers, rate.Every(guessEvery), guessBurst),
+		sites:   ratelimit.NewBuckets[netip.Prefix](maxGuessers, rate.Every(guessSiteEvery), guessSiteBurst),
 		codes: &ratelimit.Keyed[string, time.Time]{
 			MaxKeys: maxWrongCodes, New: func() *time.Time { return new(time.Time) }, IsIdle: (*time.Time).Before,
 		},
@@ -54,6 +58,9 @@ func (g *guesses) allowed(p netip.Prefix, now time.Time) (wait time.Duration, ok
 	defer g.mu.Unlock()
 	if bucket := g.sources.Find(p); bucket != nil && bucket.TokensAt(now) < 1 {
 		return guessEvery, false
+	}
+	if bucket := g.sites.Find(ratelimit.SiteOf(p)); bucket != nil && bucket.TokensAt(now) < 1 {
+		return guessSiteEvery, false
 	}
 	return guessAllEvery, g.all.TokensAt(now) >= 1
 }
@@ -78,10 +85,15 @@ func (g *guesses) wrong(p netip.Prefix, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.all.AllowN(now, 1)
+	chargeGuess(g.sources, p, now)
+	chargeGuess(g.sites, ratelimit.SiteOf(p), now)
+}
+
+func chargeGuess(buckets *ratelimit.Keyed[netip.Prefix, rate.Limiter], p netip.Prefix, now time.Time) {
 	if !p.IsValid() {
 		return
 	}
-	if bucket := g.sources.Get(p, now); bucket != nil {
+	if bucket := buckets.Get(p, now); bucket != nil {
 		bucket.AllowN(now, 1)
 	}
 }

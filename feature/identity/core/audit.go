@@ -95,7 +95,7 @@ func (s *Core) ReportError(ctx context.Context, err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &r):
-		note, ok := s.refusals.Admit()
+		note, ok := s.refusals.Admit(r.Entry.Actor)
 		if !ok {
 			return r.Problem
 		}

@@ -7,7 +7,10 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
@@ -19,6 +22,7 @@ import (
 	"github.com/sotto-edge/sotto/feature/identity/route"
 	"github.com/sotto-edge/sotto/feature/identity/secrets"
 	"github.com/sotto-edge/sotto/internal/auth/confirmation"
+	"github.com/sotto-edge/sotto/internal/net/ratelimit"
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
@@ -29,9 +33,33 @@ const (
 
 	// At this rate the device codes of an instance stay far below maxAnonymousFlows, so that a
 	// flood of them evicts no sign-in.
-	deviceCodesPerSecond = 10
-	deviceCodeBurst      = 100
+	deviceCodesPerSecond = 20
+	deviceCodeBurst      = 400
+	// clientShare divides that rate into the rate of one client, whose ID may be public.
+	clientShare       = 4
+	maxLimitedClients = 10_000
 )
+
+// deviceCodeLimiter limits the device authorizations of each client, and of all together.
+type deviceCodeLimiter struct {
+	mu      sync.Mutex
+	all     *rate.Limiter
+	clients *ratelimit.Keyed[string, rate.Limiter]
+}
+
+func newDeviceCodeLimiter() *deviceCodeLimiter {
+	return &deviceCodeLimiter{
+		all:     rate.NewLimiter(deviceCodesPerSecond, deviceCodeBurst),
+		clients: ratelimit.NewBuckets[string](maxLimitedClients, deviceCodesPerSecond/clientShare, deviceCodeBurst/clientShare),
+	}
+}
+
+func (l *deviceCodeLimiter) allowRequest(client string, now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	bucket := l.clients.Get(client, now)
+	return (bucket == nil || bucket.AllowN(now, 1)) && l.all.AllowN(now, 1)
+}
 
 // States of a device authorization.
 const (

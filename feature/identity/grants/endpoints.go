@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"golang.org/x/time/rate"
-
 	"github.com/sotto-edge/sotto/control/identity/wire"
 	"github.com/sotto-edge/sotto/control/problem"
 	"github.com/sotto-edge/sotto/feature/identity/core"
@@ -31,7 +29,7 @@ func (o *oauthEndpoints) addEndpoints(next http.Handler) http.Handler {
 		return next
 	}
 	mux := http.NewServeMux()
-	limiter := rate.NewLimiter(deviceCodesPerSecond, deviceCodeBurst)
+	limiter := newDeviceCodeLimiter()
 	mux.Handle("/", next)
 	mux.HandleFunc("GET "+oauth.AuthorizePath, o.redirectToConsent)
 	mux.Handle(oauth.MetadataPath, allowAnyOrigin(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -39,7 +37,7 @@ func (o *oauthEndpoints) addEndpoints(next http.Handler) http.Handler {
 	})))
 	mux.Handle(oauth.TokenPath, o.serveForm("oauth.token", o.issueTokens))
 	mux.Handle(oauth.DevicePath, o.serveForm("oauth.device", func(r *http.Request, request *tokenRequest) (any, error) {
-		if !limiter.AllowN(o.core.Now(), 1) {
+		if !limiter.allowRequest(request.client.id, o.core.Now()) {
 			return nil, refuseOAuth(request.entry, oauth.SlowDown, "too many device authorizations; try again in a few seconds")
 		}
 		return o.authorizeDevice(r, request)

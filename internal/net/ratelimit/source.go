@@ -44,7 +44,7 @@ type Shares struct{ of map[netip.Prefix]int }
 // source gets half of the total. An IPv6 /48 (RFC 6177) counts as two sources. The zero Prefix is
 // never over its share.
 func (s *Shares) OverShare(p netip.Prefix, left int) bool {
-	return p.IsValid() && (s.of[p] >= left || s.of[site(p)]/2 >= left)
+	return p.IsValid() && (s.of[p] >= left || s.of[SiteOf(p)]/2 >= left)
 }
 
 // Acquire counts one more unit for a source.
@@ -52,7 +52,7 @@ func (s *Shares) Acquire(p netip.Prefix) {
 	if s.of == nil {
 		s.of = make(map[netip.Prefix]int)
 	}
-	for _, p := range [...]netip.Prefix{p, site(p)} {
+	for _, p := range [...]netip.Prefix{p, SiteOf(p)} {
 		if p.IsValid() {
 			s.of[p]++
 		}
@@ -61,15 +61,16 @@ func (s *Shares) Acquire(p netip.Prefix) {
 
 // Release undoes one Acquire.
 func (s *Shares) Release(p netip.Prefix) {
-	for _, p := range [...]netip.Prefix{p, site(p)} {
+	for _, p := range [...]netip.Prefix{p, SiteOf(p)} {
 		if s.of[p]--; s.of[p] <= 0 {
 			delete(s.of, p)
 		}
 	}
 }
 
-// site returns the /48 of an IPv6 source, and the zero Prefix for other sources.
-func site(p netip.Prefix) netip.Prefix {
+// SiteOf returns the /48 of an IPv6 source, which one subscriber may hold (RFC 6177), and otherwise the
+// zero Prefix.
+func SiteOf(p netip.Prefix) netip.Prefix {
 	if !p.Addr().Is6() {
 		return netip.Prefix{}
 	}
