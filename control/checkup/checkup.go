@@ -47,6 +47,8 @@ func MergeFindings(lines []doctor.Line, findings []health.Fault) []doctor.Line {
 			lines[i] = line // the node knows the cause, such as a cut of its site
 		case finding.Kind == health.DatabaseRewound && own[i].Status == doctor.Fail: // doctor has no check of its own for it
 			lines = append(lines, line)
+		case finding.Kind == health.StorageLow && lines[i].Status == doctor.OK: // only the node knows what each store needs
+			lines[i] = line
 		case own[i].Status == doctor.Fail || finding.Kind.IsAdvice() || finding.Kind == health.ConnectorNotApproved:
 		case lines[i] != own[i]: // another fault has replaced it
 			lines = append(lines, line)

@@ -17,8 +17,8 @@ import (
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
 )
 
-// diskReserve is the free space that files leave to the database and its backups.
-const diskReserve = 1 << 30
+// DiskReserve is the free space that files leave to the database and its backups.
+const DiskReserve = 1 << 30
 
 // openFiles starts the storage of files, and makes it follow the changes of messages.
 func openFiles(m *Messaging, service *spaces.Config) (*files.Service, error) {
@@ -74,7 +74,7 @@ func newStorageCheck(m *Messaging) func(bytes int64) error {
 		}
 	}
 	return func(bytes int64) error {
-		if free, known := atomicfile.Free(m.cfg.DataDir); known && free < bytes+diskReserve {
+		if free, known := atomicfile.Free(m.cfg.DataDir); known && free < bytes+DiskReserve {
 			return wire.Errorf(wire.CodeQuotaExceeded, "the file storage of the installation is full")
 		}
 		return nil

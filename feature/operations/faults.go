@@ -53,6 +53,7 @@ func addHealthChecks(cfg *Config, monitor *health.Monitor) {
 
 func listFaults(cfg *Config, now time.Time) []health.Fault {
 	faults := cfg.Services.ListFaults(now)
+	_, diskFault := checkDataDisks(cfg.DataDir)
 	if err := cfg.Deferral.GetError(); err != nil {
 		faults = append(faults, health.Fault{
 			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database answers, but this node cannot use it: " + oneline.Format(err),
@@ -66,6 +67,10 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 		faults = append(faults, health.Fault{
 			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not answer", Remedy: health.DatabaseRemedy,
 		})
+	} else if err := cfg.Database.Writes.GetFileError(); err != nil {
+		if diskFault == nil || errors.Is(err, store.ErrDamaged) {
+			faults = append(faults, describeFileError(cfg.DataDir, err))
+		}
 	} else if cfg.Database.Writes.Ready() != nil {
 		faults = append(faults, health.Fault{
 			Kind: health.DatabaseUnavailable, Subject: "database", Found: "store.database does not commit writes",
@@ -75,10 +80,21 @@ func listFaults(cfg *Config, now time.Time) []health.Fault {
 	if fault := (DatabaseMarkers{cfg.Settings.Store, cfg.DataDir}).checkLoss(); fault != nil {
 		faults = append(faults, *fault)
 	}
-	if _, fault := checkDataDisks(cfg.DataDir); fault != nil {
-		faults = append(faults, *fault)
+	if diskFault != nil {
+		faults = append(faults, *diskFault)
 	}
 	return append(faults, listOverloadFaults(cfg.Media.Load())...)
+}
+
+// describeFileError returns the fault of an SQLite database that fails.
+func describeFileError(dir string, err error) health.Fault {
+	remedy := "check its disk, its quota and the kernel's log, and stop any other program that has the file open"
+	if errors.Is(err, store.ErrDamaged) {
+		remedy = "stop Sotto, check the disk, and restore a backup"
+	}
+	return health.Fault{
+		Kind: health.DatabaseUnavailable, Subject: "database", Found: "the SQLite database in " + dir + " fails: " + oneline.Format(err), Remedy: remedy,
+	}
 }
 
 // NewCopyCheck returns the check of what a node keeps on its disk for a time without the database.

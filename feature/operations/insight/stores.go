@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/control/component"
 	"github.com/sotto-edge/sotto/control/config"
 	"github.com/sotto-edge/sotto/control/health"
+	"github.com/sotto-edge/sotto/internal/storage/atomicfile"
 	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/internal/storage/growth"
 	"github.com/sotto-edge/sotto/internal/telemetry/obs"
@@ -21,6 +22,7 @@ const (
 	// A disk is low if less than both of these is free.
 	lowDiskPercent = 15
 	lowDiskBytes   = 20 << 30
+	lowDiskRemedy  = "enlarge the disk, or shorten a retention; the console's storage page shows what takes the space"
 )
 
 // LimitedStore is a store that refuses writes at a limit.
@@ -29,6 +31,8 @@ type LimitedStore struct {
 	// Measure returns the size and the limit, which is 0 if there is none.
 	Measure func(context.Context) (bytes, limit int64, err error)
 	Remedy  string
+	// DiskReserve is the free space of the data directory's disk below which the store refuses writes.
+	DiskReserve int64
 	// SetLow, if not nil, is told whether the store is near its limit.
 	SetLow func(bool)
 }
@@ -114,11 +118,19 @@ func (s *stores) listFindings(disks []adminops.DiskUse) (findings []health.Fault
 			findings = append(findings, health.Fault{Kind: kind, Subject: l.Name, Found: found, Remedy: l.Remedy})
 		}
 	}
+	for _, l := range s.cfg.Limited {
+		if free, known := atomicfile.Free(s.cfg.DataDir); known && free >= health.MinFreeBytes && free < 2*l.DiskReserve {
+			return append(findings, health.Fault{
+				Kind: health.StorageLow, Subject: "disk", Remedy: lowDiskRemedy,
+				Found: fmt.Sprintf("only %d MiB are free, and new %s are refused below %d MiB", free>>20, l.Name, l.DiskReserve>>20),
+			})
+		}
+	}
 	for _, d := range disks {
 		if d.FreeBytes >= health.MinFreeBytes && d.FreeBytes < min(lowDiskBytes, d.TotalBytes/100*lowDiskPercent) {
 			return append(findings, health.Fault{
 				Kind: health.StorageLow, Subject: "disk", Found: fmt.Sprintf("only %d of %d MiB are free", d.FreeBytes>>20, d.TotalBytes>>20),
-				Remedy: "enlarge the disk, or shorten a retention; the console's storage page shows what takes the space",
+				Remedy: lowDiskRemedy,
 			})
 		}
 	}

@@ -22,7 +22,7 @@ func TestAdviceComesBeforeALimit(t *testing.T) {
 
 func TestAdviceComesBeforeAFullDisk(t *testing.T) {
 	for _, c := range [][3]int64{{2 * gib, 20 * gib, 1}, {4 * gib, 20 * gib, 0}, {100 * gib, 4000 * gib, 0}, {19 * gib, 4000 * gib, 1}} {
-		if got := new(stores).listFindings([]adminops.DiskUse{{FreeBytes: c[0], TotalBytes: c[1]}}); int64(len(got)) != c[2] {
+		if got := (&stores{cfg: new(Config)}).listFindings([]adminops.DiskUse{{FreeBytes: c[0], TotalBytes: c[1]}}); int64(len(got)) != c[2] {
 			t.Errorf("%d of %d free: %v", c[0], c[1], got)
 		}
 	}
