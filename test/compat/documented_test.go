@@ -40,8 +40,12 @@ func TestDocumentedProgramsCompile(t *testing.T) {
 	for match := range strings.FieldsSeq(git("grep", "-l", "^ *```go", string(lastRelease), "--", "*.md")) {
 		// The page's file in testdata/documented declares what its blocks take for granted.
 		program := readFile(t, "testdata", "documented", strings.TrimSuffix(path.Base(match), ".md")+".go.txt")
-		for _, block := range goBlock.FindAllStringSubmatch(git("show", match), -1) {
-			program += "\nfunc _() {\n" + block[1] + "}\n"
+		for i, block := range goBlock.FindAllStringSubmatch(git("show", match), -1) {
+			if strings.HasPrefix(block[1], "package ") {
+				programs[match+"#"+strconv.Itoa(i)] = block[1]
+			} else {
+				program += "\nfunc _() {\n" + block[1] + "}\n"
+			}
 		}
 		programs[match] = program
 	}
