@@ -21,6 +21,7 @@ type ctlCommand struct {
 	Operations operationsctl.Commands `embed:""`
 
 	Conferences  meetingctl.Conferences  `cmd:"" help:"Manage meetings."`
+	Rooms        meetingctl.Rooms        `cmd:"" help:"List and show rooms."`
 	Participants meetingctl.Participants `cmd:"" help:"Manage participants."`
 	Encryption   meetingctl.Encryption   `cmd:"" help:"Manage the end-to-end encryption of rooms."`
 	Webhooks     operationsctl.Webhooks  `cmd:"" help:"Show and resume the receivers of webhooks."`

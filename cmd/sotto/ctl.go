@@ -28,6 +28,7 @@ type ctlCommand struct {
 	Installation operationsctl.InstallationCommands `embed:""`
 
 	Conferences  meetingctl.Conferences  `cmd:"" help:"Manage meetings."`
+	Rooms        meetingctl.Rooms        `cmd:"" help:"List and show rooms."`
 	Participants meetingctl.Participants `cmd:"" help:"Manage participants."`
 	Encryption   meetingctl.Encryption   `cmd:"" help:"Manage the end-to-end encryption of rooms."`
 	Recording    meetingctl.Recording    `cmd:"" help:"Manage recordings."`

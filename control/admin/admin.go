@@ -66,6 +66,8 @@ type Config struct {
 	Messaging adminaccess.Handler
 	// Webhooks serves /admin/v1/webhooks; nil has none.
 	Webhooks Webhooks
+	// Rooms serves /admin/v1/rooms; nil is None.
+	Rooms Rooms
 	// Encryption administers the encryption policies of rooms; nil is None.
 	Encryption Encryption
 	// OpenUnguardedMeeting creates a room that is not guarded, with a policy or else the default one;
@@ -120,6 +122,9 @@ func New(cfg Config, log *slog.Logger) adminaccess.API {
 	}
 	if cfg.Encryption == nil {
 		cfg.Encryption = None{}
+	}
+	if cfg.Rooms == nil {
+		cfg.Rooms = None{}
 	}
 	if cfg.Relay == nil {
 		cfg.Relay = None{}

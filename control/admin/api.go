@@ -111,6 +111,7 @@ func (o operations) register(api huma.API) {
 		Summary: "Remove a participant from a meeting", Errors: []int{http.StatusUnauthorized, http.StatusNotFound},
 	}), o.removeParticipant)
 	o.registerEncryption(api)
+	registerRooms(api, o)
 	registerResetLinks(api, o)
 	registerEndMeeting(api, o)
 	o.registerRecordings(api)
@@ -241,7 +242,7 @@ func (o operations) refusal(doing string, err error) error {
 		return described
 	}
 	if errors.Is(err, ErrNotFound) {
-		return problem.New(http.StatusNotFound, doing+": not found", "`ctl conferences list` and GET /admin/v1/conferences list active meetings")
+		return problem.New(http.StatusNotFound, doing+": not found", "`ctl conferences list` and GET /admin/v1/conferences list active meetings; `ctl rooms` and GET /admin/v1/rooms also list the rooms without one")
 	}
 	if errors.Is(err, ErrRefused) {
 		return problem.New(http.StatusConflict, doing+": "+err.Error(), "in a guarded room, ask a host, or create the room with `sotto ctl conferences open --unguarded`; otherwise check the [recording] section of the configuration, which enables recording and sets its directory and limits")

@@ -96,6 +96,9 @@ type Meeting struct {
 	Room      string `json:"room"`
 	URL       string `json:"url" doc:"Meeting link to share with participants."`
 	HostToken string `json:"hostToken" doc:"Grants the host role in the room. Keep it secret."`
+
+	Encryption string `json:"encryption,omitempty" enum:"off,preferred,required,zero-trust" doc:"End-to-end encryption policy of the room."`
+	Guarded    bool   `json:"guarded,omitempty" doc:"Whether only a host can make a meeting fall back to hop-by-hop encryption."`
 }
 
 // Grant says what a join token allows.

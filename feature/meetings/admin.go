@@ -144,8 +144,15 @@ func (a *Admin) createRoom(ctx context.Context, caller grant.Caller, request wir
 	if err != nil {
 		return admin.Meeting{}, adminError(err)
 	}
+	if !opened.Guarded {
+		signaling.Inventory{Service: a.service}.Add(ctx, opened.Room)
+	}
 	encryption, err := a.RoomEncryption(ctx, opened.Room)
-	return admin.Meeting{Room: opened.Room, URL: encryption.URL, HostToken: opened.HostToken}, err
+	return describeMeeting(opened.Room, opened.HostToken, encryption), err
+}
+
+func describeMeeting(room, hostToken string, e admin.RoomEncryption) admin.Meeting {
+	return admin.Meeting{Room: room, URL: e.URL, HostToken: hostToken, Encryption: e.Policy, Guarded: e.Guarded}
 }
 
 // JoinToken implements admin.Tokens.
@@ -195,7 +202,7 @@ func (a *Admin) ResetLinks(ctx context.Context, caller grant.Caller, room string
 		return admin.Meeting{}, err
 	}
 	hostToken, err := signaling.ResetLinksAsOperator(ctx, a.service, toSignalingCaller(caller), canonical)
-	return admin.Meeting{Room: canonical, URL: encryption.URL, HostToken: hostToken}, adminError(err)
+	return describeMeeting(canonical, hostToken, encryption), adminError(err)
 }
 
 // OpenerToken implements admin.Tokens.

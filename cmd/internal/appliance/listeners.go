@@ -37,6 +37,7 @@ func (a *Appliance) openListeners(context.Context) error {
 	a.openUpgrader()
 	api := API{ListFeatures: func() []string { return nil }, Config: admin.Config{
 		Conferences: a.Meetings.Admin, Recordings: a.Meetings.Admin, Tokens: a.Meetings.Admin, Encryption: a.Meetings.Admin,
+		Rooms:                meetings.AdminRooms{Admin: a.Meetings.Admin},
 		OpenUnguardedMeeting: a.Meetings.Admin.OpenUnguardedMeeting, Relay: a.turn, LocalRelay: a.turn, Upgrader: a.upgrader,
 		Sources: adminops.Sources{Grants: a.Access, Quality: a.Meetings.Admin.SampleQuality, Settings: a.settings, AcknowledgeRewinds: a.Rewinds.Acknowledge},
 	}}
