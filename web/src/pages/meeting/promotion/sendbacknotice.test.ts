@@ -6,12 +6,12 @@ import type { App } from '../../app';
 import { createRoomHooks } from '../roomnotices';
 import { announceSendBacks } from './sendbacknotice';
 
-/** Returns the notices that a host with a viewer link is left with after the removal of a guest. */
+/** Returns the notices that a host is left with after the removal of a guest. */
 function listNotices(sentBack: boolean): string[] {
   const notices = new Set<string>();
   const eventListeners = new Set<(event: ServerEvent) => void>();
   const state = {
-    role: 'host', people: [{ id: 'p', name: 'Vic', onStage: true, tracks: [] }], encryption: { keyHolders: [{ participant: 'v', connector: { kind: 'viewers' } }] },
+    role: 'host', people: [{ id: 'p', name: 'Vic', onStage: true, tracks: [] }],
   } as unknown as State;
   const app = {
     state, store: { subscribe: () => () => {} }, room: { eventListeners },
@@ -24,10 +24,10 @@ function listNotices(sentBack: boolean): string[] {
   return [...notices];
 }
 
-test('a send-back is announced as one, without advice to revoke the link', () => {
+test('a send-back is announced as one', () => {
   expect(listNotices(true)).toEqual(['Vic was sent back to the audience']);
 });
 
 test('the removal of a guest is announced as a removal', () => {
-  expect(listNotices(false)).toEqual(['Vic was removed', expect.stringContaining('revoke the link')]);
+  expect(listNotices(false)).toEqual(['Vic was removed']);
 });
