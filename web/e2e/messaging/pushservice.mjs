@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import ece from 'http_ece'
+import { decrypt } from 'http_ece'
 import { until } from '../lab/index.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'sotto-push-'))
@@ -72,5 +72,5 @@ export async function receive(serverKey, ttl = '86400') {
   assert.ok(exp > Date.now() / 1000 && exp < Date.now() / 1000 + 86400)
   assert.equal(headers.urgency, 'high')
   if (headers.topic !== undefined) assert.match(headers.topic, /^[\w-]{32}$/)
-  return { path, plaintext: String(ece.decrypt(body, { version: 'aes128gcm', privateKey: userAgentKey, authSecret: keys.auth })) }
+  return { path, plaintext: String(decrypt(body, { version: 'aes128gcm', privateKey: userAgentKey, authSecret: keys.auth })) }
 }
