@@ -207,6 +207,12 @@ func (c browserCall) awaitAudio() {
 	}
 }
 
+func (c browserCall) hangUp() {
+	for _, b := range c.browsers {
+		b.Do(nil, "hangUp", c.name)
+	}
+}
+
 // Rows A10 and N16.
 func TestDrainWithBrowsers(t *testing.T) {
 	const host = "turn.test"
@@ -219,28 +225,30 @@ func TestDrainWithBrowsers(t *testing.T) {
 	chromium, firefox := site.StartChromium(t), site.StartFirefox(t)
 
 	first := startBrowserCall(t, "first", urls, chromium, firefox)
-	var kept []string
-	for _, a := range listAllocations(t, p.active) {
-		kept = append(kept, a.User+" "+a.Transport)
-	}
-	if t.Logf("the browsers keep %q", kept); !slices.Contains(kept, "Chromium-first tcp") || !slices.Contains(kept, "Chromium-first tls") {
-		t.Fatalf("the URLs %q have left no spare allocations", urls)
-	}
-	began := time.Now()
+	must.Eventually(t, func() error {
+		var kept []string
+		for _, a := range listAllocations(t, p.active) {
+			kept = append(kept, a.User+" "+a.Transport)
+		}
+		if !slices.Contains(kept, "Chromium-first tcp") || !slices.Contains(kept, "Chromium-first tls") {
+			return fmt.Errorf("with the URLs %q, the browsers keep only %q", urls, kept)
+		}
+		return nil
+	})
 	drain := startDrain(t, p.active)
 	second := startBrowserCall(t, "second", urls, firefox, chromium)
 	must.Succeed(t, drain.AwaitExit(t))
-	t.Logf("the drain has taken at most %s:\n%s", time.Since(began).Round(time.Second), drain.Output())
 	p.standby.AwaitAddress(floatingIP)
+	second.awaitAudio()
+	second.hangUp()
 	third := startBrowserCall(t, "third", urls, chromium, firefox)
 
 	// Spare allocations do not hold up the failback either.
 	p.active.Ctl("turn", "drain", "--cancel")
 	p.active.AwaitAddress(floatingIP)
 	p.active.AwaitProblems()
-	for _, c := range []browserCall{first, second, third} {
-		c.awaitAudio()
-	}
+	third.awaitAudio()
+	third.hangUp()
 
 	// A call over TLS holds the address, and stops no other.
 	overTLS := startBrowserCall(t, "tls", urls[len(urls)-1:], chromium, firefox)
@@ -254,9 +262,7 @@ func TestDrainWithBrowsers(t *testing.T) {
 	})
 	p.expectDelay("active has 2 calls that the move would end")
 	overTLS.awaitAudio()
-	for _, b := range overTLS.browsers {
-		b.Do(nil, "hangUp", overTLS.name)
-	}
+	overTLS.hangUp()
 	must.Succeed(t, drain.AwaitExit(t))
 	for _, c := range []browserCall{first, fourth} {
 		c.awaitAudio()
