@@ -56,6 +56,7 @@ func (f *fixture) chat(count int, interval time.Duration, mentions ...string) (l
 	return last
 }
 
+// C17: only repeated notifications wait for the allowance.
 func TestCallRingsAfterABusyHour(t *testing.T) {
 	each(t, func(f *fixture) {
 		google := f.useGoogle()

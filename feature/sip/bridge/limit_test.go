@@ -9,6 +9,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/media/codec"
 )
 
+// C13: a meeting with an emergency call is exempt.
 func TestNewestMeetingsLoseTalkersFirst(t *testing.T) {
 	const meetings = minAudibleGroups + 3
 	simulate(t, func(t *testing.T, r *room) {

@@ -47,6 +47,7 @@ func runOverload(t *testing.T, duration time.Duration, emergency bool) (r *rig, 
 	return r, oldest, leg, task
 }
 
+// C13: the other calls lose frames instead.
 func TestEmergencyCallKeepsItsAudio(t *testing.T) {
 	const duration, frames = 5 * time.Second, 5 * ticksPerSecond
 	synctest.Test(t, func(t *testing.T) {
