@@ -134,13 +134,16 @@ func BeginAssertion(origin string, user *User) (*Ceremony, json.RawMessage, erro
 	return &Ceremony{origin, *session}, options, err
 }
 
+// anyKeyOrder accepts the authenticators and clients that do not sort the keys of CBOR maps.
+var anyKeyOrder = protocol.WithResponsePolicy(protocol.ResponsePolicy{AllowNonCanonicalKeyOrder: true})
+
 // Register verifies a RegistrationResponseJSON.
 func (c *Ceremony) Register(user User, response []byte) (Credential, error) {
 	party, err := newRelyingParty(c.Origin)
 	if err != nil {
 		return Credential{}, err
 	}
-	parsed, err := protocol.ParseCredentialCreationResponseBytes(response)
+	parsed, err := protocol.ParseCredentialCreationResponseBytes(response, anyKeyOrder)
 	if err != nil {
 		return Credential{}, err
 	}
@@ -153,7 +156,7 @@ func (c *Ceremony) Register(user User, response []byte) (Credential, error) {
 
 // ReadCredentialID returns the unverified credential ID of an AuthenticationResponseJSON.
 func ReadCredentialID(response []byte) ([]byte, error) {
-	parsed, err := protocol.ParseCredentialRequestResponseBytes(response)
+	parsed, err := protocol.ParseCredentialRequestResponseBytes(response, anyKeyOrder)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +170,7 @@ func (c *Ceremony) Assert(user User, response []byte) (Credential, error) {
 	if err != nil {
 		return Credential{}, err
 	}
-	parsed, err := protocol.ParseCredentialRequestResponseBytes(response)
+	parsed, err := protocol.ParseCredentialRequestResponseBytes(response, anyKeyOrder)
 	if err != nil {
 		return Credential{}, err
 	}
