@@ -51,7 +51,9 @@ func DetectVersion(ctx context.Context, program string) (v Version) {
 	defer cancel()
 	// Before 4.6 there is no --version, and -h makes the program exit before it opens any file.
 	out, _ := exec.CommandContext(ctx, program, "--version", "-h").Output()
-	if v.UnmarshalText(out) != nil && strings.Contains(string(out), "Usage: turnserver") {
+	text := strings.TrimSpace(string(out))
+	lastLine := text[strings.LastIndexByte(text, '\n')+1:] // 4.6.2 logs before it prints its version
+	if v.UnmarshalText([]byte(lastLine)) != nil && strings.Contains(text, "Usage: turnserver") {
 		return Version{4, 5}
 	}
 	return v
