@@ -66,7 +66,12 @@ async function openPath(path: string): Promise<void> {
 }
 
 worker.addEventListener('install', (e) => e.waitUntil(worker.skipWaiting()));
-worker.addEventListener('push', (e) => e.waitUntil(showMessage(parseMessage(e.data))));
+let lastPush: Promise<unknown> = Promise.resolve(); // one at a time, so that a late ring sees its outcome
+worker.addEventListener('push', (e) => {
+  const showing = lastPush.then(() => showMessage(parseMessage(e.data)));
+  lastPush = showing.catch(() => undefined);
+  e.waitUntil(showing);
+});
 worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
   e.waitUntil(openPath((e.notification.data as NotificationData | null)?.path ?? '/messages'));
