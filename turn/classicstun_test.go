@@ -30,6 +30,7 @@ func serveClassic(t testing.TB, edit func(*turn.Config)) func(from netip.AddrPor
 	}
 }
 
+// C14: clients of RFC 3489 get an answer after a migration.
 func TestClassicSTUN(t *testing.T) {
 	const mapped, unknown = "0101000c" + classicID + "00010008 000113c4 c6120007", "01110010" + classicID + "00090004 00000414 000a0004"
 	decode := func(text string) []byte { return must.Get(hex.DecodeString(strings.ReplaceAll(text, " ", "")))(t) }

@@ -12,7 +12,7 @@ import (
 	"github.com/sotto-edge/sotto/turn"
 )
 
-// Time stands still, so no budget refills between the flood and the client's requests.
+// A4: time stands still, so no budget refills between the flood and the client's requests.
 func TestForgedRequestsDoNotBlockNewAllocations(t *testing.T) {
 	for kind, forgeNonce := range map[string]func(own stun.Nonce) stun.Nonce{
 		"no credentials":           func(stun.Nonce) stun.Nonce { return nil },

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"syscall"
@@ -29,6 +30,9 @@ func (c kubeAssignData) Run() error {
 	}
 	if err == nil {
 		err = os.Chown(c.Dir, c.User, c.User)
+	}
+	if errors.Is(err, os.ErrPermission) {
+		err = fmt.Errorf("%w; if SELinux denies it, label the directory for containers, or set the chart's keepAllocations=false", err)
 	}
 	if err != nil {
 		return fmt.Errorf("assign the data directory %s: %w", c.Dir, err)

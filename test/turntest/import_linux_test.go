@@ -60,7 +60,7 @@ func TestImportAnswersClassicSTUNWhereCoturnDid(t *testing.T) {
 	}
 }
 
-// The ports of the installed coturn, changed as the report says, are those of the relay.
+// C14: the ports of the installed coturn, changed as the report says, are those of the relay.
 func TestImportReportsThePortsOfCoturn(t *testing.T) {
 	for name, options := range map[string]string{
 		"defaults": "",

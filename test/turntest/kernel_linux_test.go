@@ -96,7 +96,7 @@ func TestPortRedirect(t *testing.T) {
 	l.exchangeUntil(l.bindChannel("udp", server, 5001), relayedInKernel)
 }
 
-// The policy has no security association, so no packet may reach the peer.
+// N3: the policy has no security association, so no packet may reach the peer.
 func TestIPsecPolicyStopsChannels(t *testing.T) {
 	r := newTopology(t).operate("sotto-turn serve --admin", openConfig+inKernel)
 	running := r.bindChannel("udp", server, 5000)

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
 
+// C14: the import explains each option of coturn.
 func TestEveryOptionIsKnown(t *testing.T) {
 	options := must.Get(parse(must.Get(os.ReadFile("testdata/options.txt"))(t)))(t)
 	if len(options) < 150 {
