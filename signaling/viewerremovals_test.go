@@ -246,7 +246,9 @@ func TestARemovalFromTheSpaceClosesTheLink(t *testing.T) {
 			}
 			setMembers(membership.Members{"u_ben": membership.Member, "u_absent": membership.Member})
 			setMembers(membership.Members{"u_ben": membership.Member})
-			s.want(h.newWatcher().probe(h.at), entered)
+			if slices.ContainsFunc(eventsOf[*wire.Updated](h.host.client), func(e *wire.Updated) bool { return e.Participant.ClosedBy != "" }) {
+				t.Fatal("the removal of a member who was never present has closed the link")
+			}
 			setMembers(membership.Members{})
 			h.wantClosure(wire.ClosedByRemoval)
 			s.want(h.newWatcher().probe(h.at), linkClosed)
