@@ -498,7 +498,8 @@ func (c *Client) MuteData(ctx context.Context, participant string, muted bool) e
 	return c.Moderate(ctx, wire.ActionUnmuteData, participant)
 }
 
-// Remove removes a participant from the meeting. It requires the host role.
+// Remove removes a participant from the meeting, whose viewer links then admit no new viewers. It
+// requires the host role.
 func (c *Client) Remove(ctx context.Context, participant string) error {
 	return c.Moderate(ctx, wire.ActionRemove, participant)
 }

@@ -35,6 +35,12 @@ func (e *Encryption) RevokeViewerLink(ctx context.Context) error {
 	return s.encryption.explain(s.encryption.viewerLinks().Revoke(ctx))
 }
 
+// RemoveWithAudience is Remove with a decision about the viewer links, which the participant may have.
+func (c *Client) RemoveWithAudience(ctx context.Context, participant string, audience wire.AudienceChoice) error {
+	_, err := request[*wire.ModerateOK](ctx, c, &wire.Moderate{Action: wire.ActionRemove, Participant: participant, Audience: audience})
+	return err
+}
+
 func (e *sessionEncryption) viewerLinks() e2ee.ViewerLinks {
 	return e2ee.ViewerLinks{Session: e.group, Request: func(ctx context.Context, r wire.Request) error {
 		_, err := e.session.link.request(ctx, r)

@@ -65,6 +65,35 @@ func TestViewersOfALinkMayShareAnAddress(t *testing.T) {
 	}
 }
 
+func TestAProgramDecidesAboutTheAudienceOfARemoval(t *testing.T) {
+	w := newWorld(t, nil)
+	front := httptest.NewTLSServer(ws.New(w.svc, ws.Config{}, nil))
+	defer front.Close()
+	join := func(name, hostToken string) *sotto.Client {
+		return must.Get(sotto.Join(t.Context(), sotto.Config{
+			URL: front.URL, TLS: front.Client().Transport.(*http.Transport).TLSClientConfig, Room: w.room, HostToken: hostToken, Name: name, E2EE: sotto.E2EEPreferred, Plaintext: true,
+		}))(t)
+	}
+	host, ben, cat := join("Ann", w.host), join("Ben", ""), join("Cat", "")
+	defer host.Close()
+	defer ben.Close()
+	defer cat.Close()
+	_, secret, _ := strings.Cut(must.Get(sotto.EncryptionOf(host).ViewerLink(t.Context()))(t), "#key=")
+	token := must.Get(e2eeformat.ParseViewerAccess(w.room, secret))(t).Token()
+	watch := func() reply {
+		return w.call("POST", "/whep/"+w.room, strings.ReplaceAll(offer, "a=sendonly", "a=recvonly"), "Content-Type", typeOffer, "Authorization", "Bearer "+token)
+	}
+
+	must.Succeed(t, host.RemoveWithAudience(t.Context(), ben.Participant(), wire.AudienceKeep))
+	if r := watch(); r.status != http.StatusCreated {
+		t.Errorf("with the audience kept: %d %s", r.status, r.body)
+	}
+	must.Succeed(t, host.Remove(t.Context(), cat.Participant()))
+	if r := watch(); r.status != http.StatusForbidden || !strings.Contains(r.body, `"cause":"link-closed"`) {
+		t.Errorf("without a decision: %d %s", r.status, r.body)
+	}
+}
+
 func TestViewerTokenRevealsNoRoomID(t *testing.T) {
 	w := newWorld(t, nil)
 	issued := must.Get(w.svc.WatchToken(t.Context(), signaling.Caller{}, w.room, wire.WatchRequest{HostToken: w.host}))(t)
