@@ -28,10 +28,7 @@ const (
 
 // newParty returns an account with its recorded groups. Groups that have expired count as unknown.
 func newParty(account string, recorded snapshot) party {
-	if recorded.expires <= store.Micros(time.Now()) {
-		return party{account: account}
-	}
-	return party{account, strings.Fields(recorded.groups), true}
+	return party{account, strings.Fields(recorded.groups), recorded.expires > store.Micros(time.Now())}
 }
 
 func readParty(tx *store.Tx, account string) (party, error) {

@@ -102,7 +102,9 @@ func (l Learner) learnSelected(ctx context.Context, selectAccounts func(*store.T
 		if accounts = nil; err == nil && len(ruled) > 0 {
 			accounts, err = selectAccounts(tx)
 		}
-		accounts = slices.DeleteFunc(accounts, func(account string) bool { return !slices.Contains(ruled, wire.DomainOf(account)) })
+		accounts = slices.DeleteFunc(accounts, func(account string) bool {
+			return !slices.Contains(ruled, wire.DomainOf(account)) && !wire.IsBot(account) // any organization's rule can name its owner
+		})
 		return err
 	})
 	if err != nil {

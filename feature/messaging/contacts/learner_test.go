@@ -43,6 +43,26 @@ func TestGroupsOfAccountsWithoutATokenAreLearned(t *testing.T) {
 }
 
 // Row X4.
+func TestRuleCoversTheBotOfAnotherOrganizationAfterItsToken(t *testing.T) {
+	each(t, func(f *fixture) {
+		const bot = "b_echo@b.example"
+		policy := contacts.Policy{External: []string{contacts.Any}}
+		f.expect(f.write("b.example", policy), "")
+		policy.Rules = []contacts.Rule{rule(contacts.Deny, "organization:a.example", "account:u_eve@b.example")}
+		f.expect(f.write("a.example", policy), "")
+		f.record(bot, token.Claims{Owner: "u_eve", Expires: time.Now().Add(-time.Minute)})
+		f.create("which are not known", alice, bot)
+
+		learner := contacts.Learner{Database: f.db, LookUp: func(context.Context, ...string) (map[string]issuer.AccountStatus, error) {
+			return map[string]issuer.AccountStatus{
+				"b_echo": {ID: "b_echo", Organization: "b.example", Owner: "u_eve", State: issuer.AccountActive, Groups: new("")},
+			}, nil
+		}}
+		f.expect(learner.Refresh(f.Context()), "")
+		f.create("separates", alice, bot)
+	})
+}
+
 func TestRulesFollowTheGroupsOfAbsentAccounts(t *testing.T) {
 	each(t, func(f *fixture) {
 		const dave, erin = "u_dave@a.example", "u_erin@a.example"

@@ -134,9 +134,9 @@ func (p party) matchSelectors(owner string, selectors []string) (result match) {
 		case kind == Any, kind == "account" && value == p.account, kind == "organization" && value == domain:
 			return always
 		case kind == "account" && wire.IsBot(p.account) && !wire.IsBot(value) && wire.DomainOf(value) == domain:
-			if slices.Contains(p.groups, selector) {
+			if isOwner := slices.Contains(p.groups, selector); isOwner && p.known {
 				return always
-			} else if !p.known && domain == owner {
+			} else if isOwner || !p.known && domain == owner {
 				result = possibly
 			}
 		case kind != "group" || domain != owner:
