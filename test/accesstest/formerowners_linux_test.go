@@ -66,4 +66,7 @@ func TestSCIMTokenOfAFormerAdministratorDisablesALeaver(t *testing.T) {
 	if users := l.expectCtl(dave, "users", "list"); !regexp.MustCompile(dave + `.*disabled`).MatchString(users) {
 		t.Errorf("Dave is not disabled:\n%s", users)
 	}
+
+	must.Get(l.Ctl(must.Context(t), "devices", "wipe", l.Email("Bob")))(t)
+	send(http.MethodPut, "/"+dave, "Dave", false, http.StatusUnauthorized)
 }

@@ -131,11 +131,26 @@ func (w *Wipes) requestAsCaller(ctx context.Context, c *core.Caller, account, de
 		if err := errors.Join(c.RequireRight(policy.ShutOut, e), c.CheckSuspension(a, e)); err != nil {
 			return out, e, err
 		}
+		if err := w.endSCIMTokens(tx, a, device); err != nil {
+			return out, e, err
+		}
 		if err := w.Request(tx, a, device, c.Actor()); err != nil {
 			return out, e, err
 		}
 		out, err = readWipes(tx, page)
 		return out, e, err
+	})
+}
+
+// endSCIMTokens revokes those that a device of an inactive account has issued, because they can still
+// disable users. The wipe of a deletion does not call it.
+func (w *Wipes) endSCIMTokens(tx *store.Tx, a core.Account, device string) error {
+	_, sessions, err := selectWiped(tx, a.ID, device)
+	if err != nil || a.State == core.Active {
+		return err
+	}
+	return w.sessions.endCredentials(tx, a.ID, grant.DeviceWiped, func(c issuance.Credential) bool {
+		return c.Kind == grant.SCIMToken && !c.IsRevoked() && slices.ContainsFunc(sessions, func(d core.Device) bool { return d.ID == c.Issuer.Device })
 	})
 }
 
