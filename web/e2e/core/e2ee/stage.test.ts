@@ -186,7 +186,7 @@ test('a removal replaces the viewer link unless the host keeps the audience, and
   const ann = await joinMeeting(await openPreview(browser, server, 'Ann'));
   const guests: Person[] = [];
   for (const name of ['Ben', 'Cat', 'Dan']) guests.push(await joinMeeting(await openPreview(browser, server, name, { host: ann })));
-  const [ben, cat, dan] = await Promise.all(guests.map((guest) => guest.do(() => window.sotto.state.me)));
+  const [ben = '', cat = '', dan = ''] = await Promise.all(guests.map((guest) => guest.do((): string => window.sotto.state.me)));
   const url = await copyViewerLink(ann);
   const vic = await browser.person('Vic', url, { viewport: laptop });
   await isWatching(vic);
@@ -204,7 +204,7 @@ test('a removal replaces the viewer link unless the host keeps the audience, and
   await miss(ann, `[data-participant="${ben}"]`);
   await see(ann, '.person-notes', 'Anyone with the link');
 
-  await ann.do((participant) => window.sotto.moderate('remove', participant), cat); // as a tab of release 1.3.0 does
+  await ann.do((participant: string) => window.sotto.moderate('remove', participant), cat); // as a tab of release 1.3.0 does
   await see(ann, '[data-strip=closed-link]');
   await checkScreen(ann, 'link-closed');
   const late = await browser.person('Late', url, { viewport: phone });
