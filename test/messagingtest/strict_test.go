@@ -1,19 +1,28 @@
 package messagingtest
 
 import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sotto-edge/sotto/client/identity"
 	"github.com/sotto-edge/sotto/client/messaging/wire"
 	"github.com/sotto-edge/sotto/control/admin"
+	"github.com/sotto-edge/sotto/internal/auth/dpop"
+	"github.com/sotto-edge/sotto/internal/net/unixsock"
+	"github.com/sotto-edge/sotto/internal/storage/datadir"
 	"github.com/sotto-edge/sotto/test/lab/messaginglab"
 	"github.com/sotto-edge/sotto/test/lab/must"
 )
@@ -26,6 +35,9 @@ var lenientRoutes = regexp.MustCompile(`^(/v1/(status.*|issuer|revocations|token
 
 // probe is a request with one part that its operation does not know.
 type probe struct{ method, path, query, body string }
+
+// sender returns the status and the body of the response to a request.
+type sender func(t *testing.T, method, path, body string) (int, string)
 
 type bodySchema struct {
 	Ref                  string `json:"$ref"`
@@ -96,7 +108,7 @@ func listRecordedProbes(t *testing.T, prefix string) (probes []probe) {
 }
 
 // expectRefusals sends the probes, and returns their number. Each must be refused by name and with a remedy.
-func expectRefusals(t *testing.T, probes []probe, send func(t *testing.T, method, path, body string) (int, string)) (sent int) {
+func expectRefusals(t *testing.T, probes []probe, send sender) (sent int) {
 	t.Helper()
 	parameter, remedy := regexp.MustCompile(`\{\w*\}`), regexp.MustCompile(`remove it|without a body`)
 	for _, p := range slices.DeleteFunc(probes, func(p probe) bool { return lenientRoutes.MatchString(p.path) }) {
@@ -115,6 +127,32 @@ func expectRefusals(t *testing.T, probes []probe, send func(t *testing.T, method
 		t.Error("no operation was found")
 	}
 	return sent
+}
+
+// newIdentitySender returns a function that calls the identity service as an operator with a device key, or
+// else as the account.
+func newIdentitySender(t *testing.T, lab *messaginglab.Lab, account *identity.Client) sender {
+	key := must.Get(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
+	socket := unixsock.Transport(filepath.Join(datadir.Identity(lab.DataDir), datadir.IdentityAdminSocket))
+	t.Cleanup(socket.CloseIdleConnections)
+	return func(t *testing.T, method, path, body string) (int, string) {
+		request := must.Get(http.NewRequestWithContext(must.Context(t), method, "http://identity"+path, strings.NewReader(body)))(t)
+		request.Header.Set(dpop.Header, must.Get(dpop.Prove(key, dpop.Request{Method: method, URL: "identity://localhost" + request.URL.Path}, time.Now()))(t))
+		response := must.Get(socket.RoundTrip(request))(t)
+		defer response.Body.Close()
+		if response.StatusCode != http.StatusUnauthorized && response.StatusCode != http.StatusForbidden {
+			return response.StatusCode, string(must.Get(io.ReadAll(response.Body))(t))
+		}
+		var in any
+		if body != "" {
+			in = json.RawMessage(body)
+		}
+		err := account.Do(must.Context(t), method, path, in, nil)
+		if refusal, ok := errors.AsType[*identity.Error](err); ok {
+			return refusal.Status, refusal.Detail
+		}
+		return 0, fmt.Sprint(err)
+	}
 }
 
 func sumMetric(t *testing.T, lab *messaginglab.Lab, name string) (sum int) {
@@ -161,17 +199,7 @@ func TestNoAPIIgnoresPartOfARequest(t *testing.T) {
 	expectCounted("sotto_api_unknown_input_total", -sumMetric(t, lab, "sotto_sip_api_unknown_input_total"), sent)
 
 	document := must.Get(os.ReadFile("../../docs/identity-openapi.json"))(t) // too large for the secure channel
-	expectCounted("sotto_identity_api_unknown_input_total", 0, expectRefusals(t, listDescribedProbes(t, string(document)), func(t *testing.T, method, path, body string) (int, string) {
-		var in any
-		if body != "" {
-			in = json.RawMessage(body)
-		}
-		err := account.Identity().Do(must.Context(t), method, path, in, nil)
-		if refusal, ok := errors.AsType[*identity.Error](err); ok {
-			return refusal.Status, refusal.Detail
-		}
-		return 0, fmt.Sprint(err)
-	}))
+	expectCounted("sotto_identity_api_unknown_input_total", 0, expectRefusals(t, listDescribedProbes(t, string(document)), newIdentitySender(t, lab, account.Identity())))
 
 	keys := adminCaller{lab.AdminURL, account.Identity().KeyService("localhost", lab.Transport), ""}
 	expectRefusals(t, listRecordedProbes(t, "admin /admin/v1/keys"), keys.send)
