@@ -168,7 +168,7 @@ func sumMetric(t *testing.T, lab *messaginglab.Lab, name string) (sum int) {
 func TestNoAPIIgnoresPartOfARequest(t *testing.T) {
 	t.Parallel()
 	lab := messaginglab.Start(t, "[recording]\nenabled = true\n[sip]\nenabled = true\nlisten = '127.0.0.1:0'\ntls_listen = ''\nfirst_port = 0\nlast_port = 0\n")
-	root, account := newRootCaller(t, lab), must.Get(lab.SignUp(must.Context(t), "Bob", "member", "admin", "security", "compliance"))(t)
+	root, account := newRootCaller(t, lab), must.Get(lab.SignUp(must.Context(t), "Bob", "member", "admin", "security", "compliance", "support"))(t)
 	user := adminCaller{lab.URL, account.Identity().Appliance(lab.Transport), ""}
 	describe := func(c adminCaller, path string) []probe {
 		_, document := c.send(t, http.MethodGet, path+"/openapi.json", "")

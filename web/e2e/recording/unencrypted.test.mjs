@@ -97,7 +97,8 @@ test('a colleague plays and downloads it while it is shared, and cannot change i
   const [shared] = await list(bob)
   assert.deepEqual([shared.title, shared.videoUrl, shared.archiveUrl, JSON.stringify(shared).includes(room)], [title, '', '', false])
   assert.deepEqual(await list(bob, false), [])
-  for (const action of ['rename', 'share', 'unshare', 'unpost', 'transfer', 'delete']) assert.equal(await request(bob, action, { account: 'other', to: 'other' }), 404, action)
+  const bodies = { rename: {}, share: { account: 'other' }, unshare: { account: 'other' }, unpost: {}, transfer: { to: 'other' }, delete: {} }
+  for (const [action, body] of Object.entries(bodies)) assert.equal(await request(bob, action, body), 404, action)
   const [file] = await Promise.all([bob.page.waitForEvent('download'), bob.click('download-video')])
   assert.equal(readFileSync(await file.path()).length, shared.video.bytes)
   await play(bob.page)
