@@ -65,16 +65,17 @@ func Guard(handle http.HandlerFunc, query ...string) http.Handler {
 	return strictapi.Input{Query: query}.Guard(handle, RefuseInput)
 }
 
-// newFormats returns huma's JSON format, which here refuses a repeated field.
+// newFormats returns huma's JSON format, whose refusal of a repeated field here has a remedy and is counted.
 func newFormats() map[string]huma.Format {
 	format := huma.DefaultJSONFormat
 	format.Unmarshal = func(data []byte, into any) error {
-		if _, isValidation := into.(*any); isValidation { // huma then decodes the body again, into its type
+		err := huma.DefaultJSONFormat.Unmarshal(data, into)
+		if _, isValidation := into.(*any); err != nil && isValidation { // huma then decodes the body again, into its type
 			if refusal := strictapi.CheckRepetition(data); refusal != nil {
 				return refusal
 			}
 		}
-		return huma.DefaultJSONFormat.Unmarshal(data, into)
+		return err
 	}
 	return map[string]huma.Format{"application/json": format, "json": format}
 }
