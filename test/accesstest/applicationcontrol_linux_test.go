@@ -216,7 +216,11 @@ func TestApplicationSeesNoOtherRoom(t *testing.T) {
 	b.post(http.StatusCreated, "", "", "{}", &ordinary)
 	callAll := func(room string) (answers string) {
 		for _, call := range []string{"mute", "remove", "end", "token", "reset-links"} {
-			answers += b.send(http.StatusNotFound, "/api/v1/meetings/"+room+"/"+call, b.formatBearer(), "application/json", `{"subject":"17"}`)
+			body := `{"subject":"17"}`
+			if call == "end" || call == "reset-links" {
+				body = "{}"
+			}
+			answers += b.send(http.StatusNotFound, "/api/v1/meetings/"+room+"/"+call, b.formatBearer(), "application/json", body)
 		}
 		return fmt.Sprintln(answers, dropResult(app.ListParticipants(ctx, room)), dropResult(app.ReplaceLink(ctx, room)), app.CloseRoom(ctx, room))
 	}

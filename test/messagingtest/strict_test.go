@@ -229,3 +229,15 @@ func TestMisspelledRoomOptionsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// ctl has the flag on whole groups of commands, but only some of their operations take the parameter.
+func TestCtlSendsTheOrganizationOnlyWhereItApplies(t *testing.T) {
+	t.Parallel()
+	lab := messaginglab.Start(t, "")
+	for _, command := range []string{"grants list", "messaging expire", "messaging spaces list", "messaging settings get"} {
+		must.Get(lab.Ctl(must.Context(t), append(strings.Fields(command), "--organisation", "localhost")...))(t)
+	}
+	if refused := sumMetric(t, lab, "sotto_api_unknown_input_total"); refused != 0 {
+		t.Errorf("%d requests were refused", refused)
+	}
+}
