@@ -6197,8 +6197,11 @@ function w3({ people: e, encryption: t }) {
 }
 var T3 = ({ kind: e }) => e === "person" || e === "telephone";
 function E3({ rules: e, people: t, me: n }, r) {
-	let i = v3(t, n);
-	return !(i?.rules?.[r] ?? (i?.role === "host" || (e[r] ?? !0))) || r === "chat" && !!i?.quiet;
+	return (
+	// src/lib/meeting/rules.ts
+	function(e, t, n) {
+		return !(e?.rules?.[n] ?? (e?.role === "host" || (t[n] ?? !0)));
+	})(v3(t, n), e, r);
 }
 // src/lib/meeting/screencodec.ts
 var e6 = 4, t6 = () => r2("av1Test") === "passed", n6 = ({ people: e, recording: t }) => !t.active && e.every((e) => e.decodesAv1), 
@@ -8566,7 +8569,10 @@ aS = 75e3, oS = /* @__PURE__ */ new Uint8Array(), sS = (e) => e.exportSecret("so
 		try {
 			let [t = "", n, r] = sessionStorage.getItem(this.storageKey)?.split(" ") ?? [];
 			if (sessionStorage.removeItem(this.storageKey), !t || (this.secret = await a9.parse(this.room, t), this.keepUntil = Number(n) || 0, this.isResumed = e && r === "true" && this.heldId !== "", !this.isResumed)) return;
-			this.keepUntil = Date.now() + aS, this.hooks.request("viewerLink", { link: this.heldId }).catch(() => this.isResumed = !1);
+			this.keepUntil = Date.now() + aS, this.hooks.request("viewerLink", {
+				link: this.heldId,
+				restore: !0
+			}).catch(() => this.isResumed = !1);
 		} catch {}
 	}
 	close() {
@@ -11733,7 +11739,8 @@ var oO = class {
 				language: this.language
 			});
 		}).catch((e) => {
-			A("caption dropped", d(e).code), d(e).code === "forbidden" && this.fail(d(e));
+			let t = d(e);
+			A("caption dropped", t.code), t.code === "forbidden" && t.cause !== "host-rule" && this.fail(t);
 		});
 	}
 	async repeatRequest(e, t) {
@@ -12038,13 +12045,13 @@ var uk = class {
 dk = {
 	reliable: "sotto.reliable.1/",
 	lossy: "sotto.lossy.1/"
-}, fk = 262144, pk = 16 << 20, mk = 15e3, hk = 1e4, gk = 3e4, _k = 2e3, vk = 20;
-function yk(e) {
+}, fk = 262144, pk = 16 << 20, mk = 15e3, hk = 1e4, gk = 3e4, _k = 20;
+function vk(e) {
 	return new Promise((t) => {
-		setTimeout(t, vk), e && (e.onbufferedamountlow = t);
+		setTimeout(t, _k), e && (e.onbufferedamountlow = t);
 	});
 }
-var bk = class {
+var yk = class {
 	deliver = () => {};
 	endSender = () => {};
 	dropped = 0;
@@ -12082,7 +12089,7 @@ var bk = class {
 		return t || this.unsent++, this.enqueue(n, async () => {
 			for (; !await this.trySend(n, e, performance.now() < i);) {
 				if (performance.now() > r) throw new l("network", "the data channel was not writable within 15 seconds");
-				await yk(this.channels.get(n));
+				await vk(this.channels.get(n));
 			}
 		}).finally(() => {
 			t || this.unsent--;
@@ -12102,16 +12109,14 @@ var bk = class {
 		});
 	}
 	async requestConfirmation(e) {
-		let { interruptions: t, room: { peer: n } } = this, r = performance.now(), i = () => !n || this.room.peer !== n || this.interruptions !== t || n.pc.sctp?.state === "closed", a = () => e.readyState === "open", o = async (e, t = mk) => {
-			for (; !e() && !i() && performance.now() - r < t;) await yk();
+		let { interruptions: t, room: { peer: n } } = this, r = performance.now(), i = () => !n || this.room.peer !== n || this.interruptions !== t || n.pc.sctp?.state === "closed", a = () => e.readyState === "open", o = async (e) => {
+			for (; !e() && !i() && performance.now() - r < mk;) await vk();
 		};
-		if (await o(() => this.replies.has(e) || !a(), _k), !a() || i()) return "interrupted";
-		if (this.replies.has(e)) {
-			this.replies.set(e, "pending"), e.send("flush"), await o(() => this.replies.get(e) === "flushed" || this.replies.get(e) === "lost" || !a());
-			let t = this.replies.get(e);
-			return t === "flushed" || t === "lost" ? t : a() && !i() ? "timeout" : "interrupted";
-		}
-		return await o(() => e.bufferedAmount === 0), e.bufferedAmount === 0 && e.close(), await o(() => e.readyState === "closed"), i() ? "interrupted" : e.readyState === "closed" ? "flushed" : "timeout";
+		if (await o(() => this.replies.has(e) || !a()), !a() || i()) return "interrupted";
+		if (!this.replies.has(e)) return "timeout";
+		this.replies.set(e, "pending"), e.send("flush"), await o(() => this.replies.get(e) === "flushed" || this.replies.get(e) === "lost" || !a());
+		let s = this.replies.get(e);
+		return s === "flushed" || s === "lost" ? s : a() && !i() ? "timeout" : "interrupted";
 	}
 	retireChannel(e) {
 		e?.close(), this.channels.delete(dk.reliable);
@@ -12159,14 +12164,14 @@ var bk = class {
 	}
 	async detectDeparture(e, t) {
 		let n = performance.now() + hk, r = () => this.store.get().people.some(({ id: t }) => t === e);
-		for (; r() && performance.now() < n;) await yk();
+		for (; r() && performance.now() < n;) await vk();
 		this.received.get(e) === t && (this.received.delete(e), r() || this.endSender(e));
 	}
 	receive(e) {
 		let { cipher: t } = this, { label: n, protocol: r } = e;
 		if (!t || !Object.values(dk).some((e) => n.startsWith(e))) return;
 		let i = Promise.resolve(), a = 0, o = async (e, i) => {
-			for (; t.isEarly(e) && performance.now() < i;) await yk();
+			for (; t.isEarly(e) && performance.now() < i;) await vk();
 			let o = await t.open({
 				label: n,
 				sender: r
@@ -12191,14 +12196,14 @@ var bk = class {
 	}
 }, 
 // sdk/src/events.ts
-xk = 1e3, Sk = ({ link: e, media: t }) => ({
+bk = 1e3, xk = ({ link: e, media: t }) => ({
 	signaling: e,
 	media: t
 });
-function Ck({ consent: { pending: e, adding: t } }) {
+function Sk({ consent: { pending: e, adding: t } }) {
 	return t ? [...e, t] : e;
 }
-var wk = class {
+var Ck = class {
 	listeners = /* @__PURE__ */ new Map();
 	getState;
 	constructor(e) {
@@ -12207,16 +12212,16 @@ var wk = class {
 	addListener(e, t) {
 		let n = this.listeners.get(e) ?? /* @__PURE__ */ new Set();
 		this.listeners.set(e, n.add(t));
-		let r = Ck(this.getState());
+		let r = Sk(this.getState());
 		return e === "consent" && r.length > 0 && queueMicrotask(() => n.has(t) && t(r)), () => n.delete(t);
 	}
 	emit(e, t) {
 		for (let n of this.listeners.get(e) ?? []) queueMicrotask(() => n(t));
 	}
 	emitChanges(e, t, n) {
-		e.type === "event" && e.event.type !== "lobby" && e.event.type !== "roster" && this.emit(e.event.type, e.event), t.lobby !== n.lobby && this.emit("lobby", n.lobby), (t.link !== n.link || t.media !== n.media) && this.emit("connection", Sk(n)), t.soundBlocked !== n.soundBlocked && this.emit("soundBlocked", n.soundBlocked), t.encryption.mode !== n.encryption.mode && n.screen === "meeting" && this.emit("encryptionMode", n.encryption);
+		e.type === "event" && e.event.type !== "lobby" && e.event.type !== "roster" && this.emit(e.event.type, e.event), t.lobby !== n.lobby && this.emit("lobby", n.lobby), (t.link !== n.link || t.media !== n.media) && this.emit("connection", xk(n)), t.soundBlocked !== n.soundBlocked && this.emit("soundBlocked", n.soundBlocked), t.encryption.mode !== n.encryption.mode && n.screen === "meeting" && this.emit("encryptionMode", n.encryption);
 		for (let e of n.encryption.alarms) t.encryption.alarms.includes(e) || this.emit("encryptionAlarm", e);
-		if (e.type === "consent" && (t.consent.pending !== n.consent.pending || t.consent.adding !== n.consent.adding) && (this.emit("consent", Ck(n)), Ck(n).length > 0 && this.warnIfUnheard("consent", () => Ck(this.getState()).length > 0, cO)), t.encryption.keyHolders !== n.encryption.keyHolders) {
+		if (e.type === "consent" && (t.consent.pending !== n.consent.pending || t.consent.adding !== n.consent.adding) && (this.emit("consent", Sk(n)), Sk(n).length > 0 && this.warnIfUnheard("consent", () => Sk(this.getState()).length > 0, cO)), t.encryption.keyHolders !== n.encryption.keyHolders) {
 			let e = new Set(t.encryption.keyHolders.map((e) => e.participant));
 			for (let t of n.encryption.keyHolders) !e.has(t.participant) && t.participant !== n.me && this.emit("keyHolder", t);
 		}
@@ -12224,7 +12229,7 @@ var wk = class {
 	warnIfUnheard(e, t, n) {
 		setTimeout(() => {
 			t() && !this.listeners.get(e)?.size && console.warn(`Sotto: ${n}`);
-		}, xk);
+		}, bk);
 	}
 }, 
 // src/lib/account/der.ts
@@ -12246,7 +12251,7 @@ Y = {
 	permitted: 160,
 	excluded: 161
 };
-function Tk(e) {
+function wk(e) {
 	let t = [];
 	for (let n = 0; n < e.length;) {
 		let r = n, i = e[n++], a = e[n++] ?? 128;
@@ -12265,68 +12270,68 @@ function Tk(e) {
 	return t;
 }
 function X(e, t) {
-	return Tk(Ek(e, t));
+	return wk(Tk(e, t));
 }
-function Ek(e, t) {
+function Tk(e, t) {
 	if (e?.tag !== t) throw k();
 	return e.content;
 }
-function eA(e) {
+function Ek(e) {
 	let t = [], n = 0;
-	for (let r of Ek(e, Y.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
+	for (let r of Tk(e, Y.oid)) n = n * 128 + (r & 127), r < 128 && (t.length === 0 ? t.push(Math.min(2, Math.floor(n / 40)), n - 40 * Math.min(2, Math.floor(n / 40))) : t.push(n), n = 0);
 	return t.join(".");
 }
-var tA = (e) => String.fromCharCode(...e);
-function nA(e) {
-	let t = tA(Ek(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
+var eA = (e) => String.fromCharCode(...e);
+function tA(e) {
+	let t = eA(Tk(e, e?.tag === Y.time ? Y.time : Y.utcTime)), n = e?.tag === Y.time ? t : (Number(t.slice(0, 2)) < 50 ? "20" : "19") + t, r = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(n)?.slice(1).map(Number);
 	if (!r) throw k();
 	let [i = 0, a = 0, o, s, c, l] = r;
 	return Date.UTC(i, a - 1, o, s, c, l);
 }
-function rA(e) {
+function nA(e) {
 	if (e.length === 0 || e[0] >= 128) throw k();
 	return e.reduce((e, t) => e * 256 + t, 0);
 }
 // src/lib/account/constraints.ts
-var iA = [
+var rA = [
 	Y.email,
 	Y.dns,
 	Y.uri,
 	Y.address
 ];
-function aA(e) {
-	let t = tA(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
+function iA(e) {
+	let t = eA(e.content).toLowerCase(), n = e.tag === Y.uri ? /^[a-z][a-z0-9+.-]*:\/\/(?:[^/?#]*@)?([\w.-]+)(?::\d*)?(?:[/?#]|$)/.exec(t)?.[1] : e.tag === Y.email ? /^.+@([^@]+)$/.exec(t)?.[1] : t, r = e.tag === Y.uri && /^[\d.]+$/.test(n ?? "");
 	return n?.split(".").every((e) => /^[!-~]+$/.test(e)) && !r ? n : "";
 }
-function oA(e, { permitted: t, base: n }) {
+function aA(e, { permitted: t, base: n }) {
 	if (e.tag === Y.address) {
 		let { length: t } = e.content;
 		return n.content.length === 2 * t && e.content.every((e, r) => ((e ^ n.content[r]) & n.content[t + r]) === 0);
 	}
-	let r = aA(e), i = tA(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
-	if (e.tag === Y.email && a >= 0) return r === o && tA(e.content).slice(0, -r.length) === i.slice(0, a + 1);
+	let r = iA(e), i = eA(n.content), a = i.lastIndexOf("@"), o = i.slice(e.tag === Y.email ? a + 1 : 0).toLowerCase();
+	if (e.tag === Y.email && a >= 0) return r === o && eA(e.content).slice(0, -r.length) === i.slice(0, a + 1);
 	let s = (e) => e.replace(/^[^.]*/, "");
 	return !t && r.startsWith("*") && s(r) !== "" && s(r) === s(o) ? !0 : o === "" || r === o || r.endsWith(o.startsWith(".") ? o : `.${o}`);
 }
-var sA = "2.5.29.32.0", 
+var oA = "2.5.29.32.0", 
 // src/lib/account/signature.ts
-{ subtle: cA } = crypto, lA = 1024, uA = {
+{ subtle: sA } = crypto, cA = 1024, lA = {
 	"1.2.840.10045.3.1.7": "P-256",
 	"1.3.132.0.34": "P-384",
 	"1.3.132.0.35": "P-521"
-}, dA = {
+}, uA = {
 	"P-256": 32,
 	"P-384": 48,
 	"P-521": 66
-}, fA = {
+}, dA = {
 	"2.16.840.1.101.3.4.2.1": "SHA-256",
 	"2.16.840.1.101.3.4.2.2": "SHA-384",
 	"2.16.840.1.101.3.4.2.3": "SHA-512"
-}, pA = {
+}, fA = {
 	"SHA-256": 32,
 	"SHA-384": 48,
 	"SHA-512": 64
-}, mA = {
+}, pA = {
 	"1.2.840.10045.4.3.2": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -12353,46 +12358,46 @@ var sA = "2.5.29.32.0",
 	},
 	"1.3.101.112": { name: "Ed25519" }
 };
-function hA(e) {
+function mA(e) {
 	let t = e.findIndex((e) => e !== 0);
 	return t < 0 ? 0 : (e.length - t - 1) * 8 + 32 - Math.clz32(e[t]);
 }
-function gA(e, t) {
+function hA(e, t) {
 	let n = new Uint8Array(2 * t);
-	return X(Tk(e)[0], Y.sequence).forEach((e, r) => {
-		let i = Ek(e, Y.integer), a = i.slice(+(i[0] === 0));
+	return X(wk(e)[0], Y.sequence).forEach((e, r) => {
+		let i = Tk(e, Y.integer), a = i.slice(+(i[0] === 0));
 		if (r > 1 || a.length > t) throw k();
 		n.set(a, (r + 1) * t - a.length);
 	}), n;
 }
-async function _A({ spki: e, kind: t }, n, r, i) {
-	let a = (t) => cA.importKey("spki", e, t, !1, ["verify"]);
+async function gA({ spki: e, kind: t }, n, r, i) {
+	let a = (t) => sA.importKey("spki", e, t, !1, ["verify"]);
 	switch (n.name) {
 		case "Ed25519": return t === "Ed25519" && e.length === 44 && h1(e.slice(12), r, i);
-		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && cA.verify(n, await a({
+		case "ECDSA": return t !== "Ed25519" && t !== "RSA" && sA.verify(n, await a({
 			name: "ECDSA",
 			namedCurve: t
-		}), gA(i, dA[t]), r);
-		default: return t === "RSA" && cA.verify({
+		}), hA(i, uA[t]), r);
+		default: return t === "RSA" && sA.verify({
 			name: n.name,
-			saltLength: pA[n.hash]
+			saltLength: fA[n.hash]
 		}, await a(n), i, r);
 	}
 }
 // src/lib/account/certificate.ts
-var vA = 100;
-function yA(e, t, n) {
+var _A = 100;
+function vA(e, t, n) {
 	switch (e) {
 		case "2.5.29.15": {
-			let e = Ek(t, Y.bits).slice(1);
+			let e = Tk(t, Y.bits).slice(1);
 			return n.signsCertificates = e.every((e) => e === 0) || !!(e[0] & 4), !0;
 		}
-		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => iA.includes(e.tag)), n.altNames.length > 0;
+		case "2.5.29.17": return n.altNames = X(t, Y.sequence).filter((e) => rA.includes(e.tag)), n.altNames.length > 0;
 		case "2.5.29.19":
-			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = rA(Ek(e, Y.integer));
+			for (let e of X(t, Y.sequence)) e.tag === Y.boolean ? n.isCA = e.content[0] !== 0 : n.maxPathLength = nA(Tk(e, Y.integer));
 			return !0;
 		case "2.5.29.30": {
-			let e = X(t, Y.sequence).flatMap((e) => Tk(e.content).map((t) => {
+			let e = X(t, Y.sequence).flatMap((e) => wk(e.content).map((t) => {
 				let [n] = X(t, Y.sequence);
 				if (!n || e.tag !== Y.permitted && e.tag !== Y.excluded) throw k();
 				return {
@@ -12400,29 +12405,29 @@ function yA(e, t, n) {
 					base: n
 				};
 			}));
-			return n.subtrees = e, e.every((e) => iA.includes(e.base.tag));
+			return n.subtrees = e, e.every((e) => rA.includes(e.base.tag));
 		}
 		case "2.5.29.31": return !0;
-		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => eA(X(e, Y.sequence)[0])), !0;
+		case "2.5.29.32": return n.policies.asserted = X(t, Y.sequence).map((e) => Ek(X(e, Y.sequence)[0])), !0;
 		case "2.5.29.33": return n.policies.mappings = X(t, Y.sequence).map((e) => {
 			let [t, n] = X(e, Y.sequence);
 			return {
-				issuer: eA(t),
-				subject: eA(n)
+				issuer: Ek(t),
+				subject: Ek(n)
 			};
 		}), !0;
 		case "2.5.29.36":
-			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = rA(e.content);
+			for (let e of X(t, Y.sequence)) n.policies[e.tag === 128 ? "requireExplicit" : "inhibitMapping"] = nA(e.content);
 			return !0;
-		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(eA(e))), !0;
-		case "2.5.29.54": return n.policies.inhibitAny = rA(Ek(t, Y.integer)), !0;
+		case "2.5.29.37": return n.allowsServerAuth = X(t, Y.sequence).some((e) => ["1.3.6.1.5.5.7.3.1", "2.5.29.37.0"].includes(Ek(e))), !0;
+		case "2.5.29.54": return n.policies.inhibitAny = nA(Tk(t, Y.integer)), !0;
 		default: return !1;
 	}
 }
-function bA(e) {
-	let t = Tk(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? rA(Ek(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
-	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Ek(r, Y.sequence), Ek(c, Y.sequence))) throw k();
-	rA(Ek(s, Y.integer));
+function yA(e) {
+	let t = wk(e), [n, r, i] = X(t[0], Y.sequence), a = X(n, Y.sequence), o = a[0]?.tag === Y.version ? nA(Tk(X(a.shift(), Y.version)[0], Y.integer)) + 1 : 1, [s, c, l, u, d, f, ...p] = a;
+	if (t.length !== 1 || !n || o > 3 || !l || !d || !S(Tk(r, Y.sequence), Tk(c, Y.sequence))) throw k();
+	nA(Tk(s, Y.integer));
 	let [m, h] = X(u, Y.sequence), g = function(e) {
 		let t = {
 			altNames: [],
@@ -12441,10 +12446,10 @@ function bA(e) {
 			}
 		}, n = /* @__PURE__ */ new Set();
 		for (let r of e ? X(X(e, Y.extensions)[0], Y.sequence) : []) {
-			let [e, ...i] = X(r, Y.sequence), a = eA(e);
+			let [e, ...i] = X(r, Y.sequence), a = Ek(e);
 			if (n.has(a)) throw k();
 			n.add(a);
-			let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = Ek(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && yA(a, Tk(s)[0], t);
+			let o = i[0]?.tag === Y.boolean && i[0].content[0] !== 0, s = Tk(i.at(-1), Y.octets), c = a.startsWith("2.5.29.") && vA(a, wk(s)[0], t);
 			o && !c && (t.understood = !1);
 		}
 		return t;
@@ -12453,22 +12458,22 @@ function bA(e) {
 		...g,
 		der: e,
 		version: o,
-		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => tA(e.content)),
-		from: nA(m),
-		until: nA(h),
+		names: g.altNames.filter((e) => e.tag === Y.dns).map((e) => eA(e.content)),
+		from: tA(m),
+		until: tA(h),
 		publicKey: function(e) {
 			if (!e) throw k();
 			let [t, n] = X(e, Y.sequence), [r, i] = X(t, Y.sequence), a;
-			switch (eA(r)) {
+			switch (Ek(r)) {
 				case "1.2.840.10045.2.1":
-					a = uA[eA(i)];
+					a = lA[Ek(i)];
 					break;
 				case "1.3.101.112":
 					a = "Ed25519";
 					break;
 				case "1.2.840.113549.1.1.1": {
-					let [e] = X(Tk(Ek(n, Y.bits).slice(1))[0], Y.sequence);
-					hA(Ek(e, Y.integer)) >= lA && (a = "RSA");
+					let [e] = X(wk(Tk(n, Y.bits).slice(1))[0], Y.sequence);
+					mA(Tk(e, Y.integer)) >= cA && (a = "RSA");
 				}
 			}
 			return a ? {
@@ -12482,7 +12487,7 @@ function bA(e) {
 		signed: n.whole,
 		scheme: function(e) {
 			let [t, n] = X(e, Y.sequence);
-			return eA(t) === "1.2.840.113549.1.1.10" ? function(e) {
+			return Ek(t) === "1.2.840.113549.1.1.10" ? function(e) {
 				let [t, n, r, i] = [
 					160,
 					161,
@@ -12490,20 +12495,20 @@ function bA(e) {
 					163
 				].map((t) => {
 					let n = X(e, Y.sequence).find((e) => e.tag === t);
-					return n && Tk(n.content)[0];
+					return n && wk(n.content)[0];
 				});
 				if (!t || !n || !r || i) return null;
-				let a = (e) => fA[eA(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
-				return !c || eA(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : rA(Ek(r, Y.integer)) === pA[c] ? {
+				let a = (e) => dA[Ek(X(e, Y.sequence)[0])], [o, s] = X(n, Y.sequence), c = a(t);
+				return !c || Ek(o) !== "1.2.840.113549.1.1.8" || a(s) !== c ? null : nA(Tk(r, Y.integer)) === fA[c] ? {
 					name: "RSA-PSS",
 					hash: c
 				} : null;
-			}(n) : mA[eA(t)] ?? null;
+			}(n) : pA[Ek(t)] ?? null;
 		}(r),
-		signature: Ek(i, Y.bits).slice(1)
+		signature: Tk(i, Y.bits).slice(1)
 	};
 }
-var xA = {
+var bA = {
 	"P-256": {
 		name: "ECDSA",
 		hash: "SHA-256"
@@ -12518,30 +12523,30 @@ var xA = {
 		hash: "SHA-256"
 	}
 };
-async function SA({ publicKey: e }, t, n) {
-	let r = e && xA[e.kind];
-	return e && r ? _A(e, r, t, n) : !1;
+async function xA({ publicKey: e }, t, n) {
+	let r = e && bA[e.kind];
+	return e && r ? gA(e, r, t, n) : !1;
 }
-function CA(e, t) {
+function SA(e, t) {
 	return e.understood && e.allowsServerAuth && t >= e.from && t <= e.until;
 }
-function wA(e, t, n) {
+function CA(e, t, n) {
 	return (t.isCA || n && t.version < 3) && t.signsCertificates && t.maxPathLength >= e.length - 1 && !e.some((e) => S(e.der, t.der)) && e.every((e) => e.altNames.every((e) => function(e, t) {
 		let n = e.filter((e) => e.base.tag === t.tag);
 		if (n.length === 0) return !0;
 		let r = n.filter((e) => e.permitted);
-		return t.tag !== Y.address && !aA(t) ? !1 : (r.length === 0 || r.some((e) => oA(t, e))) && !n.some((e) => !e.permitted && oA(t, e));
+		return t.tag !== Y.address && !iA(t) ? !1 : (r.length === 0 || r.some((e) => aA(t, e))) && !n.some((e) => !e.permitted && aA(t, e));
 	}(t.subtrees, e))) && (!n || function(e) {
 		let [t, n, r] = [
 			1e400,
 			1e400,
 			1e400
-		], i = [sA];
+		], i = [oA];
 		for (let a = e.length - 1; a >= 0; a--) {
-			let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== sA && (i.includes(e) || i.includes(sA)));
-			if (o.asserted.includes(sA) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
-			if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === sA || e.subject === sA)) return !1;
-			let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(sA)));
+			let { policies: o, selfIssued: s } = e[a], c = o.asserted.filter((e) => e !== oA && (i.includes(e) || i.includes(oA)));
+			if (o.asserted.includes(oA) && (r > 0 || a > 0 && s) && c.push(...i), a === 0) return c.length > 0 || t > 1 && o.requireExplicit > 0;
+			if (t <= 0 && c.length === 0 || o.mappings.some((e) => e.issuer === oA || e.subject === oA)) return !1;
+			let l = o.mappings.filter((e) => n > 0 && (c.includes(e.issuer) || c.includes(oA)));
 			i = [.../* @__PURE__ */ new Set([...c.filter((e) => !o.mappings.some((t) => t.issuer === e)), ...l.map((e) => e.subject)])];
 			let u = +!s;
 			t = Math.min(t - u, o.requireExplicit), n = Math.min(n - u, o.inhibitMapping), r = Math.min(r - u, o.inhibitAny);
@@ -12549,54 +12554,54 @@ function wA(e, t, n) {
 		return !0;
 	}(e));
 }
-async function TA(e, t, n) {
-	let [r, ...i] = e.map(bA);
-	if (!r || !CA(r, n)) return null;
+async function wA(e, t, n) {
+	let [r, ...i] = e.map(yA);
+	if (!r || !SA(r, n)) return null;
 	if (t.some((e) => S(e, r.der))) return r;
 	let a = t.flatMap((e) => {
 		try {
-			return [bA(e)];
+			return [yA(e)];
 		} catch {
 			return [];
 		}
-	}), o = [...a, ...i].filter((e) => CA(e, n)), s = 0, c = async (e) => {
+	}), o = [...a, ...i].filter((e) => SA(e, n)), s = 0, c = async (e) => {
 		let { issuer: t, scheme: n, signed: r, signature: i } = e.at(-1);
 		for (let l of o) {
 			let o = a.includes(l);
-			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > vA || !wA(e, l, o)) && await _A(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
+			if (!(!n || !l.publicKey || !S(l.subject, t) || ++s > _A || !CA(e, l, o)) && await gA(l.publicKey, n, r, i).catch(() => !1) && (o || await c([...e, l]))) return !0;
 		}
 		return !1;
 	};
 	return await c([r]) ? r : null;
 }
 // src/lib/account/channel.ts
-var { subtle: EA } = crypto, ej = {
+var { subtle: TA } = crypto, EA = {
 	identify: 1,
 	identity: 2,
 	open: 3,
 	accept: 4,
 	data: 5,
 	reset: 6
-}, tj = {
+}, ej = {
 	unknown: 1,
 	identity: 2,
 	version: 3,
 	refused: 4,
 	expired: 5,
 	busy: 6
-}, nj = 1, rj = 204800, ij = 7948800, aj = 16, oj = 25, sj = 16, cj = (e, t) => v(`sotto ${e} 1 ${t}`), lj = b(0, 1);
-async function uj(e, t, n) {
+}, tj = 1, nj = 204800, rj = 7948800, ij = 16, aj = 25, oj = 16, sj = (e, t) => v(`sotto ${e} 1 ${t}`), cj = b(0, 1);
+async function lj(e, t, n) {
 	let r = new ee(t);
-	if (r.integer(1) !== ej.identity) throw k();
+	if (r.integer(1) !== EA.identity) throw k();
 	let i = r.bytes16(), a = r.integer(1);
 	if (a < 1 || a > 5) throw k();
 	let o = Array.from({ length: a }, () => r.bytes16()), s = r.bytes16();
 	r.end();
-	let c = await TA(o, e.roots, n);
+	let c = await wA(o, e.roots, n);
 	if (!c?.names.includes(e.domain)) throw new l("untrusted", "certificate not trusted for the domain");
-	if (!await SA(c, y(cj(e.service, "identity"), lj, i), s)) throw new l("untrusted", "invalid identity signature");
+	if (!await xA(c, y(sj(e.service, "identity"), cj, i), s)) throw new l("untrusted", "invalid identity signature");
 	let u = new ee(i);
-	if (u.integer(1) !== nj) throw k();
+	if (u.integer(1) !== tj) throw k();
 	let d = String.fromCharCode(...u.take(u.integer(1) + 1)), [f, p] = [u.integer(8), u.integer(8)], m = /* @__PURE__ */ new Map();
 	for (let e = u.integer(1); e > 0; e--) {
 		let e = u.integer(2);
@@ -12604,7 +12609,7 @@ async function uj(e, t, n) {
 		m.set(e, u.bytes16());
 	}
 	if (u.end(), d !== e.domain) throw new l("untrusted", "identity is for a different domain");
-	if (n < f * 1e3 || n >= p * 1e3 || p - f > ij) throw new l("stale", "identity out of date");
+	if (n < f * 1e3 || n >= p * 1e3 || p - f > rj) throw new l("stale", "identity out of date");
 	return {
 		service: e.service,
 		domain: d,
@@ -12614,7 +12619,7 @@ async function uj(e, t, n) {
 		chain: o
 	};
 }
-async function dj(e) {
+async function uj(e) {
 	if (e.keys.has(1) && await (f8 ??= u8.generate().then(() => !0, () => !1))) return {
 		suite: 1,
 		kem: u8
@@ -12625,30 +12630,30 @@ async function dj(e) {
 	};
 	throw new l("untrusted", "no common cipher suite");
 }
-async function fj(e, t, n) {
-	let r = await n.generate(), i = y(b(ej.open, 1), b(nj, 1), b(t, 2), e.hash), { enc: a, context: o } = await T6(n, C6, e.keys.get(t), y(cj(e.service, "open"), lj, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
+async function dj(e, t, n) {
+	let r = await n.generate(), i = y(b(EA.open, 1), b(tj, 1), b(t, 2), e.hash), { enc: a, context: o } = await T6(n, C6, e.keys.get(t), y(sj(e.service, "open"), cj, i)), s = y(i, x(a), x(await o.seal(r.publicKey))), c = await o.export(`sotto ${e.service} 1 static`, 32);
 	return {
 		frame: s,
-		finish: (t) => pj(e.service, n, r, c, s, t)
+		finish: (t) => fj(e.service, n, r, c, s, t)
 	};
 }
-async function pj(e, t, n, r, i, a) {
+async function fj(e, t, n, r, i, a) {
 	let o = new ee(a);
-	if (o.integer(1) !== ej.accept) throw k();
-	let s = o.take(aj), c = o.bytes16(), u = o.take(32);
+	if (o.integer(1) !== EA.accept) throw k();
+	let s = o.take(ij), c = o.bytes16(), u = o.take(32);
 	o.end();
-	let d = await mj(e, r, await (await E6(t, w6, n, c, y(cj(e, "accept"), lj, await O(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
+	let d = await pj(e, r, await (await E6(t, w6, n, c, y(sj(e, "accept"), cj, await O(i), s))).export(`sotto ${e} 1 ephemeral`, 32), i, a.slice(0, -32));
 	if (!S(u, d.confirm)) throw new l("untrusted", "key confirmation failed");
-	return new hj(e, s, d.binding, d.toService, d.toClient);
+	return new mj(e, s, d.binding, d.toService, d.toClient);
 }
-async function mj(e, t, n, r, i) {
-	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await O(y(cj(e, "transcript"), lj, ...a)), s = await EA.importKey("raw", n, "HKDF", !1, ["deriveBits"]), c = async (n, r) => new Uint8Array(await EA.deriveBits({
+async function pj(e, t, n, r, i) {
+	let a = [r, i].flatMap((e) => [b(e.length, 4), e]), o = await O(y(sj(e, "transcript"), cj, ...a)), s = await TA.importKey("raw", n, "HKDF", !1, ["deriveBits"]), c = async (n, r) => new Uint8Array(await TA.deriveBits({
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: t,
-		info: y(cj(e, n), lj, o)
+		info: y(sj(e, n), cj, o)
 	}, s, 8 * r)), l = async (e) => {
-		let t = await c(`${e} key`, 32), n = await EA.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
+		let t = await c(`${e} key`, 32), n = await TA.importKey("raw", t, "AES-GCM", !1, ["encrypt", "decrypt"]);
 		return t.fill(0), {
 			key: n,
 			iv: await c(`${e} iv`, 12)
@@ -12662,7 +12667,7 @@ async function mj(e, t, n, r, i) {
 	for (let e of [t, n]) e.fill(0);
 	return u;
 }
-var hj = class {
+var mj = class {
 	id;
 	binding;
 	service;
@@ -12674,15 +12679,15 @@ var hj = class {
 		this.service = e, this.id = t, this.binding = n, this.out = r, this.in = i;
 	}
 	async seal(e) {
-		let t = y(b(ej.data, 1), this.id, b(this.sent++, 8));
-		if (t.length + e.length + sj > rj) throw new l("too_large");
-		return y(t, new Uint8Array(await EA.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
+		let t = y(b(EA.data, 1), this.id, b(this.sent++, 8));
+		if (t.length + e.length + oj > nj) throw new l("too_large");
+		return y(t, new Uint8Array(await TA.encrypt(this.parameters(1, this.out, t), this.out.key, e)));
 	}
 	async open(e) {
-		let t = e.slice(0, oj);
-		if (!S(t, y(b(ej.data, 1), this.id, b(this.came++, 8)))) throw k();
+		let t = e.slice(0, aj);
+		if (!S(t, y(b(EA.data, 1), this.id, b(this.came++, 8)))) throw k();
 		try {
-			return new Uint8Array(await EA.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(oj)));
+			return new Uint8Array(await TA.decrypt(this.parameters(2, this.in, t), this.in.key, e.slice(aj)));
 		} catch {
 			throw k();
 		}
@@ -12694,17 +12699,17 @@ var hj = class {
 		}), {
 			name: "AES-GCM",
 			iv: r,
-			additionalData: y(cj(this.service, "frame"), lj, b(e, 1), n)
+			additionalData: y(sj(this.service, "frame"), cj, b(e, 1), n)
 		};
 	}
 }, 
 // src/lib/account/line.ts
-gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
+hj = 2e4, gj = 6e4, _j = 33e5, vj = class extends l {
 	reason;
 	constructor(e) {
-		super(e === tj.busy ? "busy" : e === tj.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
+		super(e === ej.busy ? "busy" : e === ej.version ? "unsupported_version" : "interrupted", `reset ${e}`), this.reason = e;
 	}
-}, bj = class {
+}, yj = class {
 	socket;
 	queue = [];
 	wake = () => {};
@@ -12732,7 +12737,7 @@ gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
 	}
 	async expect(e) {
 		let t = await this.receive();
-		if (t[0] === ej.reset) throw new yj(t[t.length - 1] ?? 0);
+		if (t[0] === EA.reset) throw new vj(t[t.length - 1] ?? 0);
 		if (t[0] !== e) throw new l("sealed", "unexpected frame type");
 		return t;
 	}
@@ -12743,7 +12748,7 @@ gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
 	close() {
 		this.socket.close();
 	}
-}, xj = class {
+}, bj = class {
 	session;
 	since = Date.now();
 	received = 0;
@@ -12757,7 +12762,7 @@ gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
 		this.frames = e, this.session = t, this.id = n, this.read();
 	}
 	get usable() {
-		return !this.over && Date.now() - this.since < vj;
+		return !this.over && Date.now() - this.since < _j;
 	}
 	ask(e) {
 		return new Promise((t, n) => {
@@ -12779,14 +12784,14 @@ gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
 	async read() {
 		try {
 			for (;;) {
-				let e = await this.session.open(await this.frames.expect(ej.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
-				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), _j));
+				let e = await this.session.open(await this.frames.expect(EA.data)), t = JSON.parse(new TextDecoder().decode(e)), n = String(t[this.id]);
+				this.received++, this.waiting.get(n)?.resolve(t), this.waiting.delete(n), this.waiting.size > 0 || (clearTimeout(this.idle), this.idle = setTimeout(() => this.end(new l("interrupted", "idle")), gj));
 			}
 		} catch (e) {
 			this.end(e instanceof l ? e : new l("sealed", String(e)));
 		}
 	}
-}, Sj = class {
+}, xj = class {
 	way;
 	peer = null;
 	line = null;
@@ -12807,11 +12812,11 @@ gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
 		this.keepsAlive = !1, this.pending === 0 && this.close();
 	}
 	async sendRequest(e, t) {
-		let n = Date.now() + gj;
+		let n = Date.now() + hj;
 		for (let r = 0;; r++) {
-			let i = await wj(n, this.open()), a = i.received;
+			let i = await Cj(n, this.open()), a = i.received;
 			try {
-				return await wj(n, i.ask(typeof e == "function" ? await e() : e));
+				return await Cj(n, i.ask(typeof e == "function" ? await e() : e));
 			} catch (e) {
 				if (e instanceof l && e.code === "network" && i.received === a && i.end(new l("interrupted", "no response")), !t || r > 0 || !(e instanceof l) || e.code !== "interrupted") throw e;
 			}
@@ -12828,45 +12833,45 @@ gj = 2e4, _j = 6e4, vj = 33e5, yj = class extends l {
 		for (let e = 0;; e++) try {
 			return await this.handshake();
 		} catch (t) {
-			if (!(t instanceof yj) || t.reason !== tj.identity || e > 0) throw t;
+			if (!(t instanceof vj) || t.reason !== ej.identity || e > 0) throw t;
 			this.peer = null;
 		}
 	}
 	async verifyPeer(e) {
 		let { way: t } = this;
 		try {
-			return await uj(t.trust, e, Date.now());
+			return await lj(t.trust, e, Date.now());
 		} catch (n) {
 			if (!t.fetchRoots || !(n instanceof l) || n.code !== "untrusted") throw n;
 			return t.trust = {
 				...t.trust,
 				roots: await t.fetchRoots()
-			}, uj(t.trust, e, Date.now());
+			}, lj(t.trust, e, Date.now());
 		}
 	}
 	async handshake() {
 		let { url: e, protocol: t, greet: n, id: r, connect: i = (e, t) => new WebSocket(e, t) } = this.way, a = i(e, t);
 		try {
-			let e = new bj(a);
-			await wj(Date.now() + gj, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([ej.identify])), this.peer = await this.verifyPeer(await e.expect(ej.identity)));
-			let { suite: t, kem: i } = await dj(this.peer), o = await fj(this.peer, t, i);
+			let e = new yj(a);
+			await Cj(Date.now() + hj, e.opened()), (!this.peer || Date.now() >= this.peer.until) && (e.send(new Uint8Array([EA.identify])), this.peer = await this.verifyPeer(await e.expect(EA.identity)));
+			let { suite: t, kem: i } = await uj(this.peer), o = await dj(this.peer, t, i);
 			e.send(o.frame);
-			let s = new xj(e, await o.finish(await e.expect(ej.accept)), r);
+			let s = new bj(e, await o.finish(await e.expect(EA.accept)), r);
 			return await n?.(s), s;
 		} catch (e) {
 			throw a.close(), e;
 		}
 	}
 };
-async function Cj(e, t, n = (e, t) => new WebSocket(e, t)) {
-	let r = new bj(n(e, t));
+async function Sj(e, t, n = (e, t) => new WebSocket(e, t)) {
+	let r = new yj(n(e, t));
 	try {
-		return await wj(Date.now() + gj, r.opened().then(() => (r.send(new Uint8Array([ej.identify])), r.expect(ej.identity))));
+		return await Cj(Date.now() + hj, r.opened().then(() => (r.send(new Uint8Array([EA.identify])), r.expect(EA.identity))));
 	} finally {
 		r.close();
 	}
 }
-async function wj(e, t) {
+async function Cj(e, t) {
 	let n, r = new Promise((t, r) => {
 		n = setTimeout(() => r(new l("network", "request timed out", 0, "timed-out")), Math.max(0, e - Date.now()));
 	});
@@ -12877,15 +12882,15 @@ async function wj(e, t) {
 	}
 }
 // src/lib/account/identity.ts
-function Tj(e) {
+function wj(e) {
 	return e.startsWith("b_");
 }
-var Ej = class extends l {}, eM = class extends l {}, tM = 6e4, nM = 1500, rM = class {
+var Tj = class extends l {}, Ej = class extends l {}, eM = 6e4, tM = 1500, nM = class {
 	domain;
 	asking;
 	nonce = "";
 	constructor(e, t, n) {
-		this.domain = e.domain, this.asking = new Sj({
+		this.domain = e.domain, this.asking = new xj({
 			url: `${t.replace(/^http/, "ws")}/identity/${e.domain}`,
 			protocol: "sotto.identity.v1",
 			id: "id",
@@ -12897,11 +12902,11 @@ var Ej = class extends l {}, eM = class extends l {}, tM = 6e4, nM = 1500, rM = 
 		});
 	}
 	async request(e, t, n = {}) {
-		for (let r = Date.now() + tM;;) try {
+		for (let r = Date.now() + eM;;) try {
 			return await this.attemptRequest(e, t, n);
 		} catch (e) {
-			if (!(e instanceof eM) || Date.now() >= r) throw e;
-			await new Promise((e) => setTimeout(e, nM * (1 + Math.random())));
+			if (!(e instanceof Ej) || Date.now() >= r) throw e;
+			await new Promise((e) => setTimeout(e, tM * (1 + Math.random())));
 		}
 	}
 	async attemptRequest(e, t, n) {
@@ -12911,9 +12916,9 @@ var Ej = class extends l {}, eM = class extends l {}, tM = 6e4, nM = 1500, rM = 
 		if (s === "use_dpop_nonce" && o && n.device) {
 			let r = await this.send(e, t, n);
 			if (r.status < 400) return r.body;
-			throw iM(r);
+			throw rM(r);
 		}
-		throw iM({
+		throw rM({
 			status: r,
 			headers: i,
 			body: a
@@ -12953,26 +12958,26 @@ var Ej = class extends l {}, eM = class extends l {}, tM = 6e4, nM = 1500, rM = 
 		};
 	}
 };
-function iM({ headers: e, body: t }) {
+function rM({ headers: e, body: t }) {
 	let { type: n, code: r = "internal", detail: i = "", cause: a, subject: o } = t ?? {};
-	return n === "/problems/device-unmanaged" ? new Ej(r, i) : n === "/problems/password-queue" ? new eM(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0), a, o);
+	return n === "/problems/device-unmanaged" ? new Tj(r, i) : n === "/problems/password-queue" ? new Ej(r, i) : new l(n === "/problems/sso-address-subject" ? "sso_address_subject" : r, i, 1e3 * (Number(e["retry-after"]) || 0), a, o);
 }
 // src/lib/account/issuer.ts
-var aM = 16, oM = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => w((await O(y(v(e), b(0, 1), t))).subarray(0, aM))));
-async function sM(e) {
-	return (await oM(e)).join(".");
+var iM = 16, aM = ({ domain: e, roots: t }) => Promise.all(t.map(async (t) => w((await O(y(v(e), b(0, 1), t))).subarray(0, iM))));
+async function oM(e) {
+	return (await aM(e)).join(".");
 }
-function cM(e) {
-	return lM(e, async (e, t) => t);
+function sM(e) {
+	return cM(e, async (e, t) => t);
 }
-async function lM({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
-	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await uM(e, n) : e, c = new rM(s, r, i);
+async function cM({ known: e, pinned: t, expected: n, origin: r, connect: i }, a) {
+	let o = t ? "account" : n ? "fingerprint" : "server", s = o === "fingerprint" ? await lM(e, n) : e, c = new nM(s, r, i);
 	try {
 		let [, e = ""] = (await c.request("GET", "/v1/issuer")).split("."), { at: t, keys: n } = JSON.parse(new TextDecoder().decode(T(e))), r = Date.parse(t) - Date.now();
 		return await a(c, {
 			service: {
 				domain: s.domain,
-				fingerprint: await sM(s),
+				fingerprint: await oM(s),
 				basis: o
 			},
 			keys: n.map(T),
@@ -12982,8 +12987,8 @@ async function lM({ known: e, pinned: t, expected: n, origin: r, connect: i }, a
 		c.close();
 	}
 }
-async function uM(e, t) {
-	let n = await oM(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
+async function lM(e, t) {
+	let n = await aM(e), r = e.roots.filter((e, r) => t.split(".").includes(n[r]));
 	if (r.length === 0) throw new l("identity_changed", "the identity service does not have the expected fingerprint");
 	return {
 		domain: e.domain,
@@ -12991,12 +12996,12 @@ async function uM(e, t) {
 	};
 }
 // src/lib/account/trust.ts
-async function dM(e) {
-	let t = await fM(e);
+async function uM(e) {
+	let t = await dM(e);
 	if (t?.pin === "differs") throw new l("identity_changed");
 	return t?.service ?? null;
 }
-async function fM(e) {
+async function dM(e) {
 	let t;
 	try {
 		t = await e("/api/v1/identity", {
@@ -13009,15 +13014,15 @@ async function fM(e) {
 	}
 	if (t.status === 404) return null;
 	if (!t.ok) throw new l("network", `status ${t.status}`);
-	return pM(mM(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
+	return fM(pM(await t.json().catch(() => null)), t.headers.get("sotto-identity-pins"));
 }
-async function pM(e, t) {
+async function fM(e, t) {
 	if (!t || t === "none") return {
 		service: e,
 		pin: t ? "unset" : "absent",
 		pinned: []
 	};
-	let [, ...n] = await gM(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
+	let [, ...n] = await hM(e), r = e.roots.filter((r, i) => t.split(" ").includes(`${e.domain}/${n[i]}`)), i = t.split(/[ /]/);
 	return r.length > 0 ? {
 		service: {
 			...e,
@@ -13031,7 +13036,7 @@ async function pM(e, t) {
 		pinned: i
 	};
 }
-function mM(e) {
+function pM(e) {
 	let { domain: t, roots: n } = e ?? {};
 	if (typeof t != "string" || !Array.isArray(n) || n.length === 0) throw new l("internal", "no identity");
 	return {
@@ -13039,22 +13044,22 @@ function mM(e) {
 		roots: n.map((e) => T(String(e)))
 	};
 }
-function hM(e, t) {
+function mM(e, t) {
 	return e.domain === t.domain && e.roots.some((e) => t.roots.some((t) => S(e, t)));
 }
-async function gM({ domain: e, roots: t }) {
-	return [e, ...await Promise.all(t.map(async (e) => _M(await O(e))))];
+async function hM({ domain: e, roots: t }) {
+	return [e, ...await Promise.all(t.map(async (e) => gM(await O(e))))];
 }
-function _M(e) {
+function gM(e) {
 	return D(e).toUpperCase().replace(/..(?=.)/g, "$&:");
 }
 // src/lib/account/kmstrust.ts
-async function vM(e, t) {
-	let n = await lM(e, async (e, { service: t, clockOffsetMs: n }) => {
+async function _M(e, t) {
+	let n = await cM(e, async (e, { service: t, clockOffsetMs: n }) => {
 		let r = `connector@${t.domain}.bot.invalid`, { kms: i } = await e.request("GET", `/v1/bootstrap?email=${encodeURIComponent(r)}`);
 		if (!i) throw new l("no_keys");
 		return {
-			...mM(i),
+			...pM(i),
 			service: t,
 			clockOffsetMs: n,
 			chain: []
@@ -13062,10 +13067,10 @@ async function vM(e, t) {
 	});
 	if (!t) return n;
 	try {
-		let t = await Cj(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
+		let t = await Sj(`${e.origin.replace(/^http/, "ws")}/kms/${n.domain}`, "sotto.kms.v1", e.connect);
 		return {
 			...n,
-			chain: (await uj({
+			chain: (await lj({
 				service: "kms",
 				domain: n.domain,
 				roots: n.roots
@@ -13076,18 +13081,18 @@ async function vM(e, t) {
 	}
 }
 // src/lib/account/signedstatement.ts
-async function yM({ message: e, signature: t, chain: n, at: r }, { domain: i, roots: a }) {
+async function vM({ message: e, signature: t, chain: n, at: r }, { domain: i, roots: a }) {
 	try {
-		let o = await TA(n, a, r);
-		return o !== null && o.names.includes(i) && await SA(o, e, t);
+		let o = await wA(n, a, r);
+		return o !== null && o.names.includes(i) && await xA(o, e, t);
 	} catch {
 		return !1;
 	}
 }
-function bM(e, t) {
+function yM(e, t) {
 	if (!(e instanceof MediaStreamTrack) || e.kind !== t || e.readyState !== "live") throw TypeError(`want a live ${t} MediaStreamTrack`);
 }
-function xM(e, t = e) {
+function bM(e, t = e) {
 	if (e.readyState === "ended") throw new t4("missing", "the track has ended");
 	let n = e.clone();
 	n.enabled = !0;
@@ -13100,7 +13105,7 @@ function xM(e, t = e) {
 	}, 100);
 	return n;
 }
-var SM = class extends r4 {
+var xM = class extends r4 {
 	supplied = /* @__PURE__ */ new Map();
 	processors = /* @__PURE__ */ new Map();
 	async open(e, t = !1) {
@@ -13113,13 +13118,13 @@ var SM = class extends r4 {
 	async acquireDevice(e, t, n) {
 		let r = this.supplied.get(e)?.[0];
 		return r ? {
-			device: xM(r),
+			device: bM(r),
 			problem: ""
 		} : super.acquireDevice(e, t, n);
 	}
 	async acquireScreen() {
 		let e = this.supplied.get("screen")?.filter(({ kind: e, readyState: t, enabled: n }) => e === "video" || t === "live" && n);
-		return e ? new MediaStream(e.map((e) => xM(e))) : super.acquireScreen();
+		return e ? new MediaStream(e.map((e) => bM(e))) : super.acquireScreen();
 	}
 	async applyEffects(e, t, n) {
 		let r = this.processors.get(e);
@@ -13131,8 +13136,8 @@ var SM = class extends r4 {
 		return n.addEventListener("abort", () => i.abort()), this.awaitEffect(t, n, async () => {
 			try {
 				let e = await r(t, i.signal);
-				bM(e, t.kind);
-				let n = xM(e, t);
+				yM(e, t.kind);
+				let n = bM(e, t);
 				return i.signal.addEventListener("abort", () => n.stop()), {
 					track: n,
 					stop: () => i.abort()
@@ -13146,13 +13151,13 @@ var SM = class extends r4 {
 	}
 };
 // sdk/src/origin.ts
-function CM(e) {
+function SM(e) {
 	return (t) => {
 		throw !(t instanceof l) || t.code !== "network" || t.retryAfterMs > 0 || !globalThis.location ? t : new l("network", `cannot connect to ${e}: check that its setting server.embedders lists "${location.origin}", that it is reachable, and that this browser trusts its certificate`);
 	};
 }
 // src/lib/meeting/picture.ts
-var wM = class {
+var CM = class {
 	video;
 	live;
 	shown = "";
@@ -13161,17 +13166,17 @@ var wM = class {
 	}
 	show(e, t) {
 		let n = e && t ? `${e} ${t.id}` : "";
-		if (n === this.shown || (this.shown = n, this.live(!1), TM(this.video, null), !n)) return;
-		TM(this.video, t);
+		if (n === this.shown || (this.shown = n, this.live(!1), wM(this.video, null), !n)) return;
+		wM(this.video, t);
 		let r = () => this.shown === n && this.live(!0);
 		"requestVideoFrameCallback" in this.video ? this.video.requestVideoFrameCallback(r) : this.video.addEventListener("playing", r, { once: !0 });
 	}
 };
-function TM(e, t) {
+function wM(e, t) {
 	(e.srcObject instanceof MediaStream ? e.srcObject.getVideoTracks()[0] ?? null : null) !== t && (e.srcObject = t ? new MediaStream([t]) : null, t ? w2(e) : T2(e));
 }
 // src/lib/meeting/sizes.ts
-var EM = class {
+var TM = class {
 	changed;
 	tiles = /* @__PURE__ */ new Map();
 	keys = /* @__PURE__ */ new Map();
@@ -13249,7 +13254,7 @@ var EM = class {
 	tell() {
 		let e = /* @__PURE__ */ new Map();
 		for (let [t, n] of this.tiles) {
-			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = eN(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
+			let { video: r, inside: i, pinned: a } = n, { width: o, height: s } = EM(n), c = document.pictureInPictureElement === r || i && !this.covered && document.visibilityState === "visible", l = this.other.key === t ? this.other : {
 				width: 0,
 				height: 0
 			};
@@ -13262,7 +13267,7 @@ var EM = class {
 		this.changed(e);
 	}
 };
-function eN({ video: e, width: t, height: n }) {
+function EM({ video: e, width: t, height: n }) {
 	let { videoWidth: r, videoHeight: i } = e;
 	return !r || !i || getComputedStyle(e).objectFit !== "cover" ? {
 		width: t,
@@ -13273,11 +13278,11 @@ function eN({ video: e, width: t, height: n }) {
 	};
 }
 // src/lib/meeting/tiles.ts
-function tN(e, ...t) {
+function eN(e, ...t) {
 	let n = t.map((t) => e.quality[t?.id ?? ""]);
 	return n.find((e) => e === "poor") ?? n.find((e) => e === "fair") ?? "good";
 }
-function nN(e) {
+function tN(e) {
 	let t = new Map(e.slots.filter(({ track: e }) => e).map(({ track: e, mid: t }) => [e, t])), n = (e) => t.get(e) ?? "", r = [], i = [];
 	for (let t of w3(e).filter(({ kind: e, presence: t }) => e !== "viewers" && t !== "elsewhere")) {
 		let a = t.entry ?? {
@@ -13307,7 +13312,7 @@ function nN(e) {
 			spoke: !1,
 			pinned: e.pinned === `${a.id}/screen`,
 			spotlight: !1,
-			quality: d ? "good" : tN(e, l)
+			quality: d ? "good" : eN(e, l)
 		});
 		let p = o ? e.own.camera.on && !e.own.camera.busy : c !== void 0 && !c.muted, m = o ? !e.own.microphone.on || !!e.own.microphone.interrupted : u?.muted ?? !0, h = {
 			...f,
@@ -13320,14 +13325,14 @@ function nN(e) {
 			spoke: e.spoke === a.id,
 			pinned: !o && e.pinned === a.id,
 			spotlight: a.spotlight ?? !1,
-			quality: d ? "good" : tN(e, u, c)
+			quality: d ? "good" : eN(e, u, c)
 		};
 		o ? i.unshift(h) : i.push(h);
 	}
 	return [...r, ...i];
 }
 // sdk/src/pictures.ts
-var rN = (e, t) => t === "screen" ? `${e}/screen` : e, iN = class {
+var nN = (e, t) => t === "screen" ? `${e}/screen` : e, rN = class {
 	store;
 	room;
 	media;
@@ -13337,14 +13342,14 @@ var rN = (e, t) => t === "screen" ? `${e}/screen` : e, iN = class {
 		this.store = e, this.room = t, this.media = n;
 	}
 	start() {
-		this.sizes = new EM((e) => this.room.showing(e));
+		this.sizes = new TM((e) => this.room.showing(e));
 	}
 	stop() {
 		for (let e of this.shown.values()) e.show("", null);
 		this.shown.clear(), this.sizes?.close(), this.sizes = null;
 	}
 	attach(e, t, n) {
-		let r = rN(t, n), i = new wM(e, (t) => {
+		let r = nN(t, n), i = new CM(e, (t) => {
 			e.style.visibility = t ? "" : "hidden";
 		});
 		return e.style.visibility = "hidden", this.shown.get(r)?.show("", null), this.shown.set(r, i), t !== this.store.get().me && this.sizes?.watch(r, e, e, !1), this.draw(), () => {
@@ -13352,10 +13357,10 @@ var rN = (e, t) => t === "screen" ? `${e}/screen` : e, iN = class {
 		};
 	}
 	findTrack(e, t) {
-		return this.findVideo(nN(this.store.get()), rN(e, t))?.track ?? null;
+		return this.findVideo(tN(this.store.get()), nN(e, t))?.track ?? null;
 	}
 	draw() {
-		let e = nN(this.store.get());
+		let e = tN(this.store.get());
 		for (let [t, n] of this.shown) {
 			let r = this.findVideo(e, t);
 			n.show(r?.of ?? "", r?.track ?? null);
@@ -13370,35 +13375,35 @@ var rN = (e, t) => t === "screen" ? `${e}/screen` : e, iN = class {
 	}
 }, 
 // src/lib/meeting/attenuator.ts
-aN, oN = /* @__PURE__ */ new Set(), sN = class {
+iN, aN = /* @__PURE__ */ new Set(), oN = class {
 	stream;
 	level;
 	source;
 	gain;
 	constructor(e) {
-		w2(aN ??= new AudioContext()), oN.add(this);
-		let t = aN.createMediaStreamDestination();
-		this.source = aN.createMediaStreamSource(new MediaStream([e])), this.gain = aN.createGain(), this.source.connect(this.gain).connect(t), this.stream = t.stream, this.level = this.gain.gain;
+		w2(iN ??= new AudioContext()), aN.add(this);
+		let t = iN.createMediaStreamDestination();
+		this.source = iN.createMediaStreamSource(new MediaStream([e])), this.gain = iN.createGain(), this.source.connect(this.gain).connect(t), this.stream = t.stream, this.level = this.gain.gain;
 	}
 	close() {
-		this.source.disconnect(), this.gain.disconnect(), oN.delete(this), oN.size > 0 || !aN || (T2(aN), aN.close(), aN = void 0);
+		this.source.disconnect(), this.gain.disconnect(), aN.delete(this), aN.size > 0 || !iN || (T2(iN), iN.close(), iN = void 0);
 	}
 }, 
 // src/lib/meeting/speakerpool.ts
-cN = 8, lN = [], uN = /* @__PURE__ */ new Set(), dN = () => lN.shift() ?? document.createElement("audio");
-function fN(e) {
+sN = 8, cN = [], lN = /* @__PURE__ */ new Set(), uN = () => cN.shift() ?? document.createElement("audio");
+function dN(e) {
 	if (s4() === "safari" && c4()) {
-		for (; e && lN.length < cN;) lN.push(document.createElement("audio"));
-		for (let t of [...uN, ...lN]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
+		for (; e && cN.length < sN;) cN.push(document.createElement("audio"));
+		for (let t of [...lN, ...cN]) t.sinkId !== e && t.setSinkId(e).catch(() => void 0);
 	}
 }
-y2(() => fN(o2("speaker")));
+y2(() => dN(o2("speaker")));
 // src/lib/meeting/audio.ts
-var pN = [
+var fN = [
 	523.25,
 	659.25,
 	783.99
-], mN = 1400, hN = class {
+], pN = 1400, mN = class {
 	findVolume = () => 1;
 	holder;
 	sinks = /* @__PURE__ */ new Map();
@@ -13411,7 +13416,7 @@ var pN = [
 		this.holder = e, this.blocked = t;
 	}
 	sync(e) {
-		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), this.removeAttenuator(n), uN.delete(n), T2(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
+		for (let [t, n] of this.sinks) e.has(t) || (this.tracks.delete(n), this.removeAttenuator(n), lN.delete(n), T2(n), n.srcObject = null, n.remove(), this.sinks.delete(t));
 		for (let [t, n] of e) {
 			let e = this.sinks.get(t) ?? this.add(t);
 			this.tracks.get(e) !== n && this.attachTrack(e, n);
@@ -13438,27 +13443,27 @@ var pN = [
 		for (let e of this.sinks.values()) this.applyVolume(e);
 	}
 	async selectSpeaker(e) {
-		fN(e), c4() && await document.createElement("audio").setSinkId(e), s2("speaker", e), await Promise.all([...this.sinks.values()].map((e) => _N(e)));
+		dN(e), c4() && await document.createElement("audio").setSinkId(e), s2("speaker", e), await Promise.all([...this.sinks.values()].map((e) => gN(e)));
 	}
 	async updateSpeaker() {
 		let e = (await l4()).speaker.some((e) => e.id === o2("speaker"));
-		await Promise.all([...this.sinks.values()].map((t) => _N(t, e)));
+		await Promise.all([...this.sinks.values()].map((t) => gN(t, e)));
 	}
-	async chime(e = pN) {
-		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = dN();
-		await _N(r);
+	async chime(e = fN) {
+		let t = new AudioContext(), n = t.createMediaStreamDestination(), r = uN();
+		await gN(r);
 		let i = t.currentTime + .05;
 		e.forEach((e, r) => {
 			let a = t.createOscillator(), o = t.createGain(), s = i + r * .18;
 			a.frequency.value = e, o.gain.setValueAtTime(0, s), o.gain.linearRampToValueAtTime(.22, s + .02), o.gain.exponentialRampToValueAtTime(.001, s + .9), a.connect(o).connect(n), a.start(s), a.stop(s + .9);
-		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, mN)), r.srcObject = null, await t.close();
+		}), r.srcObject = n.stream, await r.play().catch(() => void 0), await new Promise((e) => setTimeout(e, pN)), r.srcObject = null, await t.close();
 	}
 	add(e) {
-		let t = dN();
-		return uN.add(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
+		let t = uN();
+		return lN.add(t), t.onplaying = () => [...this.sinks.values()].some(({ paused: e }) => e) || this.blocked(!1), t.autoplay = !0, t.dataset.mid = e, this.holder.append(t), this.sinks.set(e, t), t;
 	}
 	async attachTrack(e, t) {
-		this.tracks.set(e, t), await _N(e), this.tracks.get(e) === t && (this.removeAttenuator(e), e.srcObject = new MediaStream([t]), this.applyVolume(e), this.play(e));
+		this.tracks.set(e, t), await gN(e), this.tracks.get(e) === t && (this.removeAttenuator(e), e.srcObject = new MediaStream([t]), this.applyVolume(e), this.play(e));
 	}
 	applyVolume(e) {
 		let t = this.findVolume(e.dataset.mid ?? ""), n = this.tracks.get(e);
@@ -13470,7 +13475,7 @@ var pN = [
 			} catch {
 				return !1;
 			}
-		}(e) && (this.attenuators.set(e, r = new sN(n)), e.srcObject = r.stream, this.play(e)), r && (r.level.value = t);
+		}(e) && (this.attenuators.set(e, r = new oN(n)), e.srcObject = r.stream, this.play(e)), r && (r.level.value = t);
 	}
 	removeAttenuator(e) {
 		this.attenuators.get(e)?.close(), this.attenuators.delete(e);
@@ -13478,17 +13483,17 @@ var pN = [
 	play(e) {
 		w2(e, () => this.blocked(!0));
 	}
-}, gN = /* @__PURE__ */ new WeakMap();
-async function _N(e, t = !0) {
+}, hN = /* @__PURE__ */ new WeakMap();
+async function gN(e, t = !0) {
 	if (!c4()) return;
-	let n = Promise.resolve(gN.get(e)).then(() => {
+	let n = Promise.resolve(hN.get(e)).then(() => {
 		let n = t ? o2("speaker") : "";
 		return n === e.sinkId ? void 0 : e.setSinkId(n);
 	}).catch(() => void 0);
-	gN.set(e, n), await n, gN.get(e) !== n && await gN.get(e);
+	hN.set(e, n), await n, hN.get(e) !== n && await hN.get(e);
 }
 // sdk/src/playback.ts
-var vN = (e, t) => `${e}/${t}`, yN = class extends hN {
+var _N = (e, t) => `${e}/${t}`, vN = class extends mN {
 	volumes = /* @__PURE__ */ new Map();
 	constructor(e, t) {
 		super(e, (e) => t.dispatch({
@@ -13496,21 +13501,21 @@ var vN = (e, t) => `${e}/${t}`, yN = class extends hN {
 			blocked: e
 		})), this.findVolume = (e) => {
 			let { slots: n, people: r } = t.get(), { participant: i = "", track: a } = n.find((t) => t.mid === e) ?? {}, o = v3(r, i)?.tracks.find(({ id: e }) => e === a)?.source;
-			return (o && this.volumes.get(vN(i, o))) ?? 1;
+			return (o && this.volumes.get(_N(i, o))) ?? 1;
 		};
 	}
 }, 
 // sdk/src/recording.ts
-bN = 6e4, xN = 2e3, SN = /* @__PURE__ */ new Set([
+yN = 6e4, bN = 2e3, xN = /* @__PURE__ */ new Set([
 	"bad_request",
 	"forbidden",
 	"not_found",
 	"connector_uncertified"
-]), CN = {
+]), SN = {
 	off: "the server has no recording connector; it needs the program sotto with recording.enabled",
 	unapproved: "the recording connector has not been approved; see `sotto kms approve`",
 	unencrypted: "the meeting is not end-to-end encrypted"
-}, wN = class {
+}, CN = class {
 	store;
 	room;
 	attempt = null;
@@ -13537,8 +13542,8 @@ bN = 6e4, xN = 2e3, SN = /* @__PURE__ */ new Set([
 				resolve: e,
 				reject: r
 			};
-			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), bN), this.room.startRecording(!0).then((e) => {
-				e && this.finish(i, new l("unavailable", CN[e] ?? "the recording connector does not respond"));
+			n = setTimeout(() => this.abandon(i, new l("unavailable", "the recording did not start within a minute")), yN), this.room.startRecording(!0).then((e) => {
+				e && this.finish(i, new l("unavailable", SN[e] ?? "the recording connector does not respond"));
 			}, (e) => this.finish(i, e));
 		}).finally(() => clearTimeout(n));
 	}
@@ -13568,8 +13573,8 @@ bN = 6e4, xN = 2e3, SN = /* @__PURE__ */ new Set([
 		for (; this.attempt === e && e.connector === t;) try {
 			return await this.room.sendFileKey(t, e.id, e.fileKey), e.hasKey = !0, this.followRecorder();
 		} catch (t) {
-			if (SN.has(d(t).code)) return this.abandon(e, t);
-			await new Promise((e) => setTimeout(e, xN));
+			if (xN.has(d(t).code)) return this.abandon(e, t);
+			await new Promise((e) => setTimeout(e, bN));
 		}
 	}
 	abandon(e, t) {
@@ -13580,7 +13585,7 @@ bN = 6e4, xN = 2e3, SN = /* @__PURE__ */ new Set([
 	}
 }, 
 // sdk/src/telephones.ts
-TN = 13e4, EN = {
+wN = 13e4, TN = {
 	canceled: "the call was canceled",
 	busy: "the line is busy",
 	"no-answer": "nobody answered the call",
@@ -13591,7 +13596,7 @@ TN = 13e4, EN = {
 	"no-route": "the server has no trunk for this number",
 	failed: "the call has failed",
 	unconfirmed: "the callee did not press 1 to join"
-}, eP = {
+}, EN = {
 	blocked: "a fraud rule or the operator has blocked this call",
 	disabled: "the dial-out policy allows no outgoing calls",
 	"country-denied": "the dial-out policy does not allow calls to this country",
@@ -13600,7 +13605,7 @@ TN = 13e4, EN = {
 	encryption: "the call could not be encrypted",
 	"concurrent-limit": "too many calls are in progress",
 	"daily-limit": "a daily limit on calls has been reached"
-}, tP = class {
+}, eP = class {
 	store;
 	room;
 	pending = /* @__PURE__ */ new Map();
@@ -13608,11 +13613,11 @@ TN = 13e4, EN = {
 		this.store = e, this.room = t;
 	}
 	async dial(e, { onRinging: t, signal: n }) {
-		if (n?.aborted) throw new l("canceled", EN.canceled);
+		if (n?.aborted) throw new l("canceled", TN.canceled);
 		let r = crypto.randomUUID().replaceAll("-", ""), { me: i } = this.store.get(), a = [() => this.pending.delete(r)];
 		await new Promise((o, s) => {
 			this.pending.set(r, ({ state: e, cause: n }) => {
-				e === "answered" ? o() : e === "ringing" ? t && queueMicrotask(t) : s(new l(e, eP[n ?? ""] ?? EN[e] ?? EN.failed, 0, n));
+				e === "answered" ? o() : e === "ringing" ? t && queueMicrotask(t) : s(new l(e, EN[n ?? ""] ?? TN[e] ?? TN.failed, 0, n));
 			});
 			let c = this.room.ask("dial", {
 				call: r,
@@ -13622,8 +13627,8 @@ TN = 13e4, EN = {
 			let u = () => void c.then(() => this.room.ask("dial.cancel", { call: r })).catch(s);
 			n?.addEventListener("abort", u);
 			let d = setTimeout(() => {
-				u(), s(new l("no-answer", EN["no-answer"]));
-			}, TN);
+				u(), s(new l("no-answer", TN["no-answer"]));
+			}, wN);
 			a.push(() => n?.removeEventListener("abort", u), () => clearTimeout(d), this.store.subscribe((e) => {
 				(e.me !== i || e.screen !== "meeting") && s(new l("interrupted", "the session that placed the call has ended"));
 			}));
@@ -13641,15 +13646,15 @@ TN = 13e4, EN = {
 	}
 }, 
 // sdk/src/tracks.ts
-nP = [
+tP = [
 	"microphone",
 	"camera",
 	"screen"
-], rP = 1e3;
-function iP(e, t = [...nP, "screen-audio"]) {
+], nP = 1e3;
+function rP(e, t = [...tP, "screen-audio"]) {
 	if (!t.includes(e)) throw TypeError(`source ${e}: want one of ${t.join(", ")}`);
 }
-var aP = class {
+var iP = class {
 	parts;
 	subscriptions = /* @__PURE__ */ new Map();
 	subscribing = Promise.resolve();
@@ -13658,34 +13663,34 @@ var aP = class {
 	}
 	async publish(e, t, n) {
 		let { store: r, media: i, publishing: a } = this.parts;
-		iP(e, n ? ["screen"] : nP), bM(t, e === "microphone" ? "audio" : "video"), n && bM(n, "audio");
+		rP(e, n ? ["screen"] : tP), yM(t, e === "microphone" ? "audio" : "video"), n && yM(n, "audio");
 		for (let t of n ? [e, "screen-audio"] : [e]) if (!p4(r.get(), t)) throw new l("forbidden", `the token does not allow the source ${t}`);
 		if (E3(r.get(), e)) throw new l("forbidden", `a host does not allow the source ${e}`);
 		let o = n ? [t, n] : [t];
 		if (i.supplied.set(e, o), this.closeSource(e), this.followTracks(e, t, o), e !== "screen" && t.enabled || await a.set(e, !1), t.enabled && (i.supplied.get(e) === o && await a.set(e, !0), !r.get().own[e].on)) throw new l("interrupted", `the source ${e} was turned off or refused`);
 	}
 	async unpublish(e) {
-		iP(e, nP), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
+		rP(e, tP), this.parts.media.supplied.delete(e), this.closeSource(e), await this.parts.publishing.set(e, !1);
 	}
 	async setProcessor(e, t) {
-		iP(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
+		rP(e, ["microphone", "camera"]), t ? this.parts.media.processors.set(e, t) : this.parts.media.processors.delete(e), await this.parts.publishing.reopen(e);
 	}
 	async setSubscribed(e, t, n) {
 		let { store: r, room: i } = this.parts;
-		if (iP(t), n && !p4(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
+		if (rP(t), n && !p4(r.get(), "subscribe")) throw new l("forbidden", "the token does not allow subscribing");
 		let a = this.subscribing.then(async () => {
-			this.subscriptions.set(vN(e, t), n), i.subscribe();
+			this.subscriptions.set(_N(e, t), n), i.subscribe();
 			let r = this.findTrackId(e, t);
 			!n && r && i.peer && await i.ask("unsubscribe", { tracks: [r] });
 		});
 		this.subscribing = a.catch(() => void 0), await a;
 	}
 	setVolume(e, t, n) {
-		if (iP(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
-		this.parts.playback.volumes.set(vN(e, t), n), this.parts.playback.applyVolumes();
+		if (rP(t, ["microphone", "screen-audio"]), !(n >= 0 && n <= 1)) throw RangeError("the volume must be from 0 to 1");
+		this.parts.playback.volumes.set(_N(e, t), n), this.parts.playback.applyVolumes();
 	}
 	async measure(e, t) {
-		iP(t);
+		rP(t);
 		let n = this.findCarrier(e, t);
 		if (!n) return null;
 		let r = await n.getStats(), i = function(e, t) {
@@ -13696,7 +13701,7 @@ var aP = class {
 				return r.getFloatTimeDomainData(e), i.disconnect(), n.close(), Math.min(1, e.reduce((e, t) => Math.max(e, Math.abs(t)), 0));
 			};
 		}(n, r);
-		await new Promise((e) => setTimeout(e, rP));
+		await new Promise((e) => setTimeout(e, nP));
 		let a = i?.(), o = n === this.findCarrier(e, t) ? (
 		// sdk/src/trackstats.ts
 		function(e, t) {
@@ -13724,7 +13729,7 @@ var aP = class {
 		};
 	}
 	listSubscribed(e) {
-		let t = p4(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(vN(e, t)) ?? this.parts.autoSubscribe;
+		let t = p4(e, "subscribe") ? e.people.filter(({ id: t }) => t !== e.me) : [], n = (e, t) => this.subscriptions.get(_N(e, t)) ?? this.parts.autoSubscribe;
 		return t.flatMap(({ id: e, tracks: t }) => t.filter(({ source: t }) => n(e, t))).map(({ id: e }) => e);
 	}
 	wantsAll() {
@@ -13760,7 +13765,7 @@ var aP = class {
 	}
 }, 
 // sdk/src/meeting.ts
-oP = class {
+aP = class {
 	tracks;
 	data;
 	captions;
@@ -13775,7 +13780,7 @@ oP = class {
 	joining = null;
 	leaving = null;
 	queuedJoins = new AbortController();
-	events = new wk(() => this.store.get());
+	events = new Ck(() => this.store.get());
 	pictures;
 	wished;
 	server;
@@ -13818,7 +13823,7 @@ oP = class {
 		}, h({
 			type: "encryption",
 			update: { set: { pin: c ?? "" } }
-		}), this.media = new SM((e) => void this.tracks.handleEnded(e));
+		}), this.media = new xM((e) => void this.tracks.handleEnded(e));
 		let g = navigator.mediaCapabilities;
 		this.publishing = new i6(this.store, this.media, {
 			codec: s,
@@ -13857,7 +13862,7 @@ oP = class {
 				s !== r && (r = s, clearTimeout(i), o ? a(o) : i = setTimeout(() => a({ codecs: [] }), g6));
 			};
 			e.subscribe(o), o(e.get());
-		}(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new yN(this.speakers, this.store), this.stay = new bE(this.store, this.publishing, this.sinks, {
+		}(this.store, this.publishing), this.speakers.hidden = !0, this.sinks = new vN(this.speakers, this.store), this.stay = new bE(this.store, this.publishing, this.sinks, {
 			socket: (
 			// src/lib/meeting/entry.ts
 			function(e) {
@@ -13870,7 +13875,7 @@ oP = class {
 			// sdk/src/identity.ts
 			function(e, t) {
 				let { origin: n } = new URL(e), r = async () => {
-					let e = await dM((e, t) => fetch(n + String(e), t));
+					let e = await uM((e, t) => fetch(n + String(e), t));
 					if (!e) throw new l("no_accounts");
 					return {
 						known: e,
@@ -13881,9 +13886,9 @@ oP = class {
 				};
 				return {
 					prove: async () => null,
-					fetchIssuer: async () => cM(await r()),
-					fetchKmsTrust: async (e) => vM(await r(), e),
-					verifyStatement: yM
+					fetchIssuer: async () => sM(await r()),
+					fetchKmsTrust: async (e) => _M(await r(), e),
+					verifyStatement: vM
 				};
 			})(e, d),
 			token: async () => typeof t == "function" ? t() : t,
@@ -13900,7 +13905,7 @@ oP = class {
 		}, {
 			...ew,
 			recordingOver: (e) => this.events.emit("recordingEnded", { reason: e || "stopped" })
-		}), this.pictures = new iN(this.store, this.stay, this.media), this.tracks = new aP({
+		}), this.pictures = new rN(this.store, this.stay, this.media), this.tracks = new iP({
 			store: this.store,
 			room: this.stay,
 			media: this.media,
@@ -13911,7 +13916,7 @@ oP = class {
 			store: this.store,
 			room: this.stay,
 			publishing: this.publishing
-		}), this.recorder = new wN(this.store, this.stay), this.telephones = new tP(this.store, this.stay), this.channels = new bk(this.store, this.stay, a), this.data = new uk(this.channels), m((e) => {
+		}), this.recorder = new CN(this.store, this.stay), this.telephones = new eP(this.store, this.stay), this.channels = new yk(this.store, this.stay, a), this.data = new uk(this.channels), m((e) => {
 			this.pictures.draw(), _D(e.screen === "meeting"), this.events.emit("change", this);
 		});
 	}
@@ -13930,7 +13935,7 @@ oP = class {
 			let t = !this.allowsPlaintext && !!globalThis.RTCPeerConnection && !await oy();
 			if (e.aborted) throw new l("interrupted");
 			if (t) throw new l("e2ee_unsupported", lO);
-			await this.stay.enter().catch(CM(this.server));
+			await this.stay.enter().catch(SM(this.server));
 		} catch (t) {
 			throw e.aborted || this.store.dispatch({
 				type: "over",
@@ -14026,13 +14031,13 @@ oP = class {
 		return this.stay.stats;
 	}
 	get connection() {
-		return Sk(this.store.get());
+		return xk(this.store.get());
 	}
 	get encryption() {
 		return this.store.get().encryption;
 	}
 	get pendingConsent() {
-		return Ck(this.store.get());
+		return Sk(this.store.get());
 	}
 	get own() {
 		return this.store.get().own;
@@ -14092,24 +14097,24 @@ oP = class {
 	}
 };
 for (let [e, { prototype: t }] of Object.entries({
-	Meeting: oP,
-	Tracks: aP,
+	Meeting: aP,
+	Tracks: iP,
 	DataExchange: uk,
 	Captions: sO
 })) Object.defineProperty(t, Symbol.toStringTag, { value: e });
 // sdk/src/join.ts
-async function sP(e) {
-	let t = new oP(e);
+async function oP(e) {
+	let t = new aP(e);
 	return await t.join(), t;
 }
 // sdk/src/links.ts
-async function cP({ server: e, room: t, hostToken: n }) {
+async function sP({ server: e, room: t, hostToken: n }) {
 	return (await function(e, t, n) {
 		return m("POST", e, t, n);
-	}(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(CM(e))).hostToken;
+	}(new URL(`/api/v1/meetings/${encodeURIComponent(t)}/reset-links`, e).href, { hostToken: n }).catch(SM(e))).hostToken;
 }
 // src/lib/account/accountstate.ts
-var lP = {
+var cP = {
 	service: "unknown",
 	user: null,
 	device: "",
@@ -14118,14 +14123,14 @@ var lP = {
 	changed: null
 }, 
 // src/lib/account/enrollment.ts
-uP = 18e5, dP = class {
+lP = 18e5, uP = class {
 	last = {
 		subject: "",
 		at: 0
 	};
 	async enrollKey(e, t, n = "", r) {
 		let i = n + t.jwk.x;
-		!n || i === this.last.subject && Date.now() - this.last.at < uP || (await e.request("PUT", "/v1/session/enrollment", {
+		!n || i === this.last.subject && Date.now() - this.last.at < lP || (await e.request("PUT", "/v1/session/enrollment", {
 			body: { token: n },
 			device: t
 		}).catch((e) => {
@@ -14141,7 +14146,7 @@ uP = 18e5, dP = class {
 		});
 	}
 };
-function fP(e, t, n = globalThis) {
+function dP(e, t, n = globalThis) {
 	for (let r of [
 		"pointerdown",
 		"keydown",
@@ -14153,7 +14158,7 @@ function fP(e, t, n = globalThis) {
 	});
 }
 // src/lib/account/keybatch.ts
-var pP = 100, mP = 20, hP = class {
+var fP = 100, pP = 20, mP = class {
 	prefix;
 	sendMany;
 	collecting = null;
@@ -14170,7 +14175,7 @@ var pP = 100, mP = 20, hP = class {
 		}
 	}
 	joinBatch(e) {
-		if (!this.collecting || this.collecting.uris.length === pP) {
+		if (!this.collecting || this.collecting.uris.length === fP) {
 			let e = [];
 			this.collecting = {
 				uris: e,
@@ -14180,11 +14185,11 @@ var pP = 100, mP = 20, hP = class {
 		return this.collecting.uris.push(e), this.collecting.results;
 	}
 	async sendBatch(e) {
-		return await new Promise((e) => setTimeout(e, mP)), this.collecting?.uris === e && (this.collecting = null), this.sendMany(e);
+		return await new Promise((e) => setTimeout(e, pP)), this.collecting?.uris === e && (this.collecting = null), this.sendMany(e);
 	}
 }, 
 // src/lib/account/kms.ts
-gP = {
+hP = {
 	400: "bad_request",
 	401: "unauthorized",
 	403: "forbidden",
@@ -14194,7 +14199,7 @@ gP = {
 	429: "busy",
 	499: "interrupted",
 	503: "busy"
-}, _P = class {
+}, gP = class {
 	caller;
 	asking;
 	fetchKey;
@@ -14203,7 +14208,7 @@ gP = {
 	refused = "";
 	constructor(e, t, n, r, i) {
 		this.caller = n, this.markDirect = function(e, t) {
-			let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new hP(n, async (e) => {
+			let n = `kms://${e}/resources/`, r = (e) => e.slice(n.length).replaceAll("-", ""), i = new mP(n, async (e) => {
 				let { resourceIds: n = "" } = await t("/resources", {
 					mark: "direct",
 					resourceIds: w(Uint8Array.from(e.map(r).join("").match(/../g) ?? [], (e) => parseInt(e, 16)))
@@ -14212,12 +14217,12 @@ gP = {
 			});
 			return (e) => i.request(e, () => t(e, { mark: "direct" }));
 		}(e.domain, (e, t) => this.ask("update", e, t)), this.fetchKey = function(e, t) {
-			let n = new hP(`kms://${e}/keys/`, async (e) => {
+			let n = new mP(`kms://${e}/keys/`, async (e) => {
 				let n = (await t("/keys", { keyUris: e })).keys;
 				return new Map(n?.map((e) => [e.uri, e]));
 			});
 			return (e) => n.request(e, async () => (await t(e)).key);
-		}(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new Sj({
+		}(e.domain, (e, t) => this.ask("retrieve", e, t)), this.asking = new xj({
 			url: `${t.replace(/^http/, "ws")}/kms/${e.domain}`,
 			protocol: "sotto.kms.v1",
 			id: "requestId",
@@ -14231,13 +14236,13 @@ gP = {
 		});
 	}
 	async createKeys(e, t) {
-		return SP(await this.ask("create", "/keys", {
+		return xP(await this.ask("create", "/keys", {
 			count: e,
 			...t ? { resourceUri: t } : {}
 		}));
 	}
 	async key(e) {
-		return CP((await this.ask("retrieve", e)).key);
+		return SP((await this.ask("retrieve", e)).key);
 	}
 	async derivationKey(e) {
 		let { jwk: t, resourceUri: n = "", ...r } = await this.fetchKey(e), i = T(t.k ?? ""), a = await crypto.subtle.importKey("raw", i, "HKDF", !1, ["deriveKey"]);
@@ -14248,12 +14253,12 @@ gP = {
 		};
 	}
 	async bindKey(e, t) {
-		return CP((await this.ask("update", e, { resourceUri: t })).key);
+		return SP((await this.ask("update", e, { resourceUri: t })).key);
 	}
 	async createResource(e) {
 		let t = await this.ask("create", "/resources", { ...e });
 		return this.whole(t).catch(() => ({
-			...yP(t),
+			...vP(t),
 			more: !0
 		}));
 	}
@@ -14266,7 +14271,7 @@ gP = {
 			after: t
 		} : n);
 		return {
-			...yP(r),
+			...vP(r),
 			changes: r.changes ?? []
 		};
 	}
@@ -14274,7 +14279,7 @@ gP = {
 		await this.ask("update", `${e}/group`, t ? { groupId: t } : {});
 	}
 	async resourceKeys(e, t = {}) {
-		return SP(await this.ask("retrieve", `${e}/keys`, t));
+		return xP(await this.ask("retrieve", `${e}/keys`, t));
 	}
 	async authorize(e, t, n) {
 		return (await this.ask("create", "/authorizations", {
@@ -14328,7 +14333,7 @@ gP = {
 			command: e
 		}, !1), [, n, r] = /^([a-z_]+): (.*)$/s.exec(String(t.reason ?? "")) ?? [];
 		if (n) throw new l(n, r);
-		return String(vP(t).output);
+		return String(_P(t).output);
 	}
 	close() {
 		this.asking.close();
@@ -14337,10 +14342,10 @@ gP = {
 		this.asking.disableKeepAlive();
 	}
 	async whole(e) {
-		let t = yP(e), n = [...t.authorizations];
+		let t = vP(e), n = [...t.authorizations];
 		for (let { more: r } = e; r && n.length > 0;) {
-			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = yP(e).authorizations;
-			if (n.push(...i), n.length > bP) throw new l("internal", `more than ${bP} users`);
+			let e = await this.ask("retrieve", t.uri, { afterUri: n.at(-1).uri }), i = vP(e).authorizations;
+			if (n.push(...i), n.length > yP) throw new l("internal", `more than ${yP} users`);
 			r = e.more && i.length > 0;
 		}
 		return {
@@ -14368,7 +14373,7 @@ gP = {
 			requestId: r7(),
 			...e
 		}, n = await this.reach(t);
-		return n.status === 499 ? (this.asking.close(), vP(await this.reach(t))) : vP(n);
+		return n.status === 499 ? (this.asking.close(), _P(await this.reach(t))) : _P(n);
 	}
 	async reach(e) {
 		let { refused: t } = this;
@@ -14395,23 +14400,23 @@ gP = {
 				}
 			}
 		});
-		this.refused = o.status === 401 ? i : "", vP(o), this.shown = i;
+		this.refused = o.status === 401 ? i : "", _P(o), this.shown = i;
 	}
 };
-function vP(e) {
+function _P(e) {
 	let t = Number(e.status);
 	if (t < 400) return e;
-	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone): /.exec(n) ?? [];
-	throw new l(i ?? gP[t] ?? "internal", n.slice(r.length));
+	let n = String(e.reason ?? ""), [r = "", i] = /^(daily_limit|unknown_account|account_gone|bot_owner): /.exec(n) ?? [];
+	throw new l(i ?? hP[t] ?? "internal", n.slice(r.length));
 }
-var yP = (e) => ({
-	...xP,
+var vP = (e) => ({
+	...bP,
 	...e.resource
-}), bP = 5e4, xP = {
+}), yP = 5e4, bP = {
 	keyUris: [],
 	authorizations: []
-}, SP = (e) => Promise.all((e.keys ?? []).map(CP));
-async function CP(e) {
+}, xP = (e) => Promise.all((e.keys ?? []).map(SP));
+async function SP(e) {
 	let { jwk: t, ...n } = e;
 	return {
 		...n,
@@ -14419,7 +14424,7 @@ async function CP(e) {
 	};
 }
 // src/lib/account/pending.ts
-var wP = class {
+var CP = class {
 	host;
 	device = null;
 	reserved = null;
@@ -14469,7 +14474,7 @@ var wP = class {
 	}
 }, 
 // src/lib/account/wipe.ts
-TP = "/v1/session/wipe", EP = class {
+wP = "/v1/session/wipe", TP = class {
 	host;
 	running = Promise.resolve();
 	constructor(e) {
@@ -14494,23 +14499,23 @@ TP = "/v1/session/wipe", EP = class {
 	}
 	async isPending() {
 		let e = new Map((await this.listRetiredKeys()).map(({ user: e, device: t }) => [e, t])), t = [(await this.host.vault.get("session"))?.device, ...[...e.values()].slice(-5)];
-		for (let e of t) if (e && (await this.host.request("GET", TP, { device: e })).pending) return !0;
+		for (let e of t) if (e && (await this.host.request("GET", wP, { device: e })).pending) return !0;
 		return !1;
 	}
 	async wipe() {
 		let { vault: e } = this.host;
 		await this.host.erase();
 		for (let t of [...fy, ...dy]) await e.delete(t);
-		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", TP, { device: e });
+		for (let { device: e } of await this.listRetiredKeys()) await this.host.request("PUT", wP, { device: e });
 		await e.delete("retiredKeys"), this.host.finish();
 	}
 }, 
 // src/lib/account/agent.ts
-eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messaging\/(?!phone))/, oF = class {
+EP = 1e4, eF = 2e3, tF = 6e5, nF = 1500, rF = 6e4, iF = /^\/api\/v1\/(?!messaging\/(?!phone))/, aF = class {
 	pendingSignIn;
 	confirmationHost;
 	with;
-	state = lP;
+	state = cP;
 	known = null;
 	doubted = null;
 	chosen = null;
@@ -14524,10 +14529,10 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 	lastActivity = 0;
 	renewalWaiters = [];
 	wipe;
-	enrollment = new dP();
+	enrollment = new uP();
 	learning = null;
 	constructor(e) {
-		this.with = e, this.wipe = new EP({
+		this.with = e, this.wipe = new TP({
 			vault: e.vault,
 			request: (e, t, n) => this.request(e, t, n),
 			erase: async () => {
@@ -14539,7 +14544,7 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 			request: (e, t, n) => this.request(e, t, n),
 			keys: () => this.keys(),
 			connectKms: (e, t) => this.connectKms(e, t)
-		}, this.pendingSignIn = new wP({
+		}, this.pendingSignIn = new CP({
 			vault: e.vault,
 			deviceName: e.deviceName,
 			alone: (t) => e.alone(t),
@@ -14664,7 +14669,7 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		let { code: n } = await this.authorized("POST", "/v1/invitations", {
 			email: e,
 			...t.length > 0 ? { roles: t } : {}
-		}), { domain: r, roots: i } = await this.learn(), a = (await sF(i)).join(".");
+		}), { domain: r, roots: i } = await this.learn(), a = (await oF(i)).join(".");
 		return `/sign-up#${new URLSearchParams({
 			email: e,
 			code: n,
@@ -14675,15 +14680,15 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 	async invited(e, t) {
 		let n = await this.learn();
 		if (this.state.changed || n === this.chosen) return;
-		let r = e.split("."), i = await sF(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
-		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => _M(T(e)))], n) : a.length < n.roots.length && this.trust({
+		let r = e.split("."), i = await oF(n.roots), a = n.roots.filter((e, t) => r.includes(i[t]));
+		a.length === 0 || t && t !== n.domain ? await this.doubt([...t ? [t] : [], ...r.map((e) => gM(T(e)))], n) : a.length < n.roots.length && this.trust({
 			domain: n.domain,
 			roots: a
 		});
 	}
 	async authorization(e, t, n = null) {
 		if (!this.kept) return null;
-		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (aF.test(t) ? r ? this.refreshTokens(r) : this.refreshIfReachable() : this.fresh(r)), o = (this.with.appliance ?? this.with.origin) + t;
+		let r = n && !n.nonce ? n.authorization.replace("DPoP ", "") : "", { grant: i, device: a } = await (iF.test(t) ? r ? this.refreshTokens(r) : this.refreshIfReachable() : this.fresh(r)), o = (this.with.appliance ?? this.with.origin) + t;
 		return {
 			authorization: `DPoP ${i.cloudToken}`,
 			dpop: await n7(a, {
@@ -14696,15 +14701,15 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 	}
 	async proveLeaf(e) {
 		let { kept: t } = this;
-		return !t?.grant.attestation || Date.now() > t.renewAt + nF ? null : s7(t.device, t.grant.attestation, e);
+		return !t?.grant.attestation || Date.now() > t.renewAt + tF ? null : s7(t.device, t.grant.attestation, e);
 	}
 	async fetchIssuer(e) {
-		return cM(await this.describeIssuerSource(e));
+		return sM(await this.describeIssuerSource(e));
 	}
 	async fetchKmsTrust(e, t = !0) {
-		return vM(await this.describeIssuerSource(e), t);
+		return _M(await this.describeIssuerSource(e), t);
 	}
-	verifyStatement = yM;
+	verifyStatement = vM;
 	async describeIssuerSource(e) {
 		let t = await this.with.vault.get("trust"), { origin: n, connect: r } = this.with;
 		return {
@@ -14716,7 +14721,7 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		};
 	}
 	async check() {
-		if (!(Date.now() - this.checked < eF)) {
+		if (!(Date.now() - this.checked < EP)) {
 			if (!this.kept) return this.wipe.check();
 			this.checked = Date.now(), await this.checkDevicePolicy().catch(() => {});
 		}
@@ -14734,7 +14739,7 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 	}
 	async active() {
 		let e = Date.now();
-		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < tF)) {
+		if (!(!this.kept?.grant.idleSeconds || e - this.lastActivity < eF)) {
 			if (e >= this.findIdleDeadline(this.kept)) return this.leave("idle");
 			this.lastActivity = e, this.plan(), await this.with.alone(async () => {
 				let t = await this.with.vault.get("session");
@@ -14772,8 +14777,8 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		let n = async () => {
 			let { kms: t } = await this.organisation(e);
 			if (!t) throw new l("no_keys");
-			return mM(t);
-		}, r = new _P(await n(), this.with.origin, t, this.with.connect, async () => (await n()).roots);
+			return pM(t);
+		}, r = new gP(await n(), this.with.origin, t, this.with.connect, async () => (await n()).roots);
 		return this.isStopped && r.disableKeepAlive(), r;
 	}
 	look(e) {
@@ -14787,26 +14792,26 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		}), this.learning);
 	}
 	async ask() {
-		let e = await fM(this.with.fetch);
+		let e = await dM(this.with.fetch);
 		if (!e) throw this.show({ service: "none" }), new l("no_accounts");
 		let { service: t, pin: n, pinned: r } = e;
 		if (n === "differs") throw this.show({
 			service: "there",
 			changed: {
 				known: r,
-				offered: await gM(t),
+				offered: await hM(t),
 				isPinned: !0
 			}
 		}), new l("identity_changed");
 		let i = await this.with.vault.get("trust");
-		this.known || this.trust(i ?? t), n === "matches" && i && hM(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await gM(this.known) });
+		this.known || this.trust(i ?? t), n === "matches" && i && mM(i, t) && (this.trust(t), await this.with.vault.put("trust", t)), n === "unset" && !i && this.show({ unverifiedService: await hM(this.known) });
 		let a = this.known;
-		return hM(a, t) || await this.doubt(await gM(a), t), this.show({ service: "there" }), a;
+		return mM(a, t) || await this.doubt(await hM(a), t), this.show({ service: "there" }), a;
 	}
 	async doubt(e, t) {
 		let n = {
 			known: e,
-			offered: await gM(t)
+			offered: await hM(t)
 		};
 		this.doubted = t, this.show({ changed: n });
 	}
@@ -14817,7 +14822,7 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		e === "POST" && n.device && !n.token && await this.enrollKey(n.device);
 		let r = await this.learn();
 		if (this.state.changed || this.state.unverifiedService) throw new l("identity_changed");
-		return this.identity ??= new rM(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
+		return this.identity ??= new nM(r, this.with.origin, this.with.connect), this.identity.request(e, t, n);
 	}
 	async authorized(e, t, n, r) {
 		let i = ({ grant: i, device: a }) => this.request(e, t, {
@@ -14834,7 +14839,7 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		}
 	}
 	async refreshIfReachable() {
-		let e = rF - (this.refreshDueSince && Date.now() - this.refreshDueSince);
+		let e = nF - (this.refreshDueSince && Date.now() - this.refreshDueSince);
 		if (e > 0) {
 			let t;
 			await Promise.race([this.refreshTokens().catch(() => void 0), new Promise((n) => {
@@ -14868,8 +14873,8 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 				throw d(t).code === "sso_renewal" && await this.keep({
 					...e,
 					providerDueAt: 0,
-					providerRetryAt: Date.now() + iF
-				}), ["unauthorized", "sign_in_failed"].includes(d(t).code) && (await this.end(t instanceof Ej ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
+					providerRetryAt: Date.now() + rF
+				}), ["unauthorized", "sign_in_failed"].includes(d(t).code) && (await this.end(t instanceof Tj ? "unmanaged" : Date.now() >= this.findIdleDeadline(e) ? "idle" : "revoked"), this.wipe.check()), t;
 			}
 		}));
 	}
@@ -14887,18 +14892,18 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		}).catch(() => {});
 	}
 	async renewed({ grant: e, device: t, seen: n }) {
-		if (Tj(e.user.id)) return cF(await this.request("POST", "/v1/session/key", {
+		if (wj(e.user.id)) return sF(await this.request("POST", "/v1/session/key", {
 			body: { id: e.user.id },
 			device: t
 		}), t, n);
 		let r = e.idleSeconds ? Math.max(n, this.lastActivity) : Date.now(), i = Math.floor((Date.now() - r) / 1e3), a = `/v1/session/refresh${i > 0 ? `?idleSeconds=${i}` : ""}`;
-		return cF(await this.request("POST", a, {
+		return sF(await this.request("POST", a, {
 			body: { refreshToken: e.refreshToken },
 			device: t
 		}), t, r);
 	}
 	async begin(e, t) {
-		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(cF(e, t, Date.now()));
+		await this.with.vault.put("trust", this.known), await this.loadFingerprint(), await this.with.vault.delete("lock"), await this.keep(sF(e, t, Date.now()));
 	}
 	async keep(e) {
 		return await this.with.vault.put("session", e), this.take(e), this.with.tell(), e;
@@ -14934,14 +14939,14 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 		this.timer = setTimeout(() => {
 			if (Date.now() >= t) return void this.leave("idle");
 			if (Date.now() < i) return this.plan();
-			this.timer = setTimeout(() => this.plan(), eF), this.refreshTokens().catch(() => void 0);
+			this.timer = setTimeout(() => this.plan(), EP), this.refreshTokens().catch(() => void 0);
 		}, Math.max(0, Math.min(i, r ? t : n) - Date.now()));
 	}
 	async loadFingerprint() {
 		let e = await this.with.vault.get("trust");
 		e && this.state.unverifiedService && (this.trust(e), this.show({ unverifiedService: null })), this.state = {
 			...this.state,
-			fingerprint: e ? await sM(e) : ""
+			fingerprint: e ? await oM(e) : ""
 		};
 	}
 	show(e) {
@@ -14950,8 +14955,8 @@ eF = 1e4, tF = 2e3, nF = 6e5, rF = 1500, iF = 6e4, aF = /^\/api\/v1\/(?!messagin
 			...e
 		}, this.with.changed(this.state);
 	}
-}, sF = (e) => Promise.all(e.map(async (e) => w(await O(e))));
-function cF(e, t, n) {
+}, oF = (e) => Promise.all(e.map(async (e) => w(await O(e))));
+function sF(e, t, n) {
 	return {
 		grant: e,
 		device: t,
@@ -14961,14 +14966,14 @@ function cF(e, t, n) {
 	};
 }
 // src/lib/account/confirmationservice.ts
-async function lF(e, t, n = {}) {
+async function cF(e, t, n = {}) {
 	return JSON.parse(await e.runCommand({
 		name: t,
 		bearer: "-",
 		input: JSON.stringify(n)
 	}));
 }
-var uF = class {
+var lF = class {
 	host;
 	triedCode = "";
 	constructor(e) {
@@ -14979,7 +14984,7 @@ var uF = class {
 		if (!e || !function(e) {
 			return new TextDecoder().decode(T(e.split(".")[1] ?? "")).includes("\"unc\":");
 		}(e.grant.kmsToken)) return null;
-		let { code: t, cause: n = "", address: r = "" } = await lF(await this.host.keys(), "get-sign-in");
+		let { code: t, cause: n = "", address: r = "" } = await cF(await this.host.keys(), "get-sign-in");
 		if (!t) return null;
 		if (t !== this.triedCode) {
 			let e = await this.confirm(t).then(() => "", (e) => d(e).code);
@@ -14997,7 +15002,7 @@ var uF = class {
 	}
 	async confirm(e) {
 		let t = e.normalize("NFKC").replace(/[^a-z0-9]/gi, "");
-		if (!await this.useConfirmer((e) => lF(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
+		if (!await this.useConfirmer((e) => cF(e, "confirm-own-sign-in", { code: t }))) throw new l("wrong_code");
 	}
 	async useConfirmer(e) {
 		for (let t of await this.listDevices()) {
@@ -15011,7 +15016,7 @@ var uF = class {
 				token: () => Promise.resolve(n.kmsToken)
 			});
 			try {
-				if ((await lF(r, "get-sign-in")).waiting === 0) continue;
+				if ((await cF(r, "get-sign-in")).waiting === 0) continue;
 				return await e(r), n.email;
 			} finally {
 				r.close();
@@ -15025,7 +15030,7 @@ var uF = class {
 	}
 }, 
 // src/lib/account/signinservice.ts
-dF = class {
+uF = class {
 	pending;
 	constructor(e) {
 		this.pending = e;
@@ -15071,9 +15076,9 @@ dF = class {
 	}
 }, 
 // src/lib/messaging/wire.ts
-fF = "/api/v1/messaging", pF = 65536, mF = 1e4, hF = 1e3, gF = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), _F = (e) => e.slice(e.lastIndexOf("@") + 1), vF = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, yF = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), 
+dF = "/api/v1/messaging", fF = 65536, pF = 1e4, mF = 1e3, hF = (e) => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(e), gF = (e) => e.slice(e.lastIndexOf("@") + 1), _F = ({ domain: e, id: t }) => `kms://${e}/resources/${t}`, vF = (e, t) => e.includes(t) || e.includes("all@mention.invalid"), 
 // src/lib/messaging/activity.ts
-bF = 3e3, xF = 5e3, SF = (e, t) => `${e}/${t}`, CF = class {
+yF = 3e3, bF = 5e3, xF = (e, t) => `${e}/${t}`, SF = class {
 	socket;
 	changed;
 	states = /* @__PURE__ */ new Map();
@@ -15092,17 +15097,17 @@ bF = 3e3, xF = 5e3, SF = (e, t) => `${e}/${t}`, CF = class {
 	}
 	announceTyping(e, t = 0) {
 		let n = {
-			key: SF(e, t),
+			key: xF(e, t),
 			at: Date.now()
 		};
-		n.key === this.announced.key && n.at - this.announced.at < bF || (this.announced = n, this.socket.send({
+		n.key === this.announced.key && n.at - this.announced.at < yF || (this.announced = n, this.socket.send({
 			type: "typing",
 			space: e,
 			thread: t
 		}));
 	}
 	listTyping(e, t = 0) {
-		return [...this.typists.get(SF(e, t))?.keys() ?? []];
+		return [...this.typists.get(xF(e, t))?.keys() ?? []];
 	}
 	setAway(e) {
 		this.socket.sendStanding({
@@ -15147,15 +15152,15 @@ bF = 3e3, xF = 5e3, SF = (e, t) => `${e}/${t}`, CF = class {
 		}), this.changed();
 	}
 	noteTyping(e, t, n, r) {
-		let i = SF(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
-		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), xF)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
+		let i = xF(e, t), a = this.typists.get(i) ?? /* @__PURE__ */ new Map();
+		clearTimeout(a.get(n)), r ? a.set(n, setTimeout(() => this.noteTyping(e, t, n, !1), bF)) : a.delete(n), a.size > 0 ? this.typists.set(i, a) : this.typists.delete(i), this.changed();
 	}
 	reset() {
 		this.states.clear();
 	}
 }, 
 // src/lib/namesakes.ts
-wF = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, TF = new Map(Object.entries({
+CF = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, wF = new Map(Object.entries({
 	a: "АаΑαɑ",
 	b: "ВвΒ",
 	c: "Сс",
@@ -15177,24 +15182,24 @@ wF = /[\p{Default_Ignorable_Code_Point}\s\u2800\u{1d159}]/gu, TF = new Map(Objec
 	y: "УуΥ",
 	z: "Ζ"
 }).flatMap(([e, t]) => [...t].map((t) => [t, e])));
-function EF(e) {
-	return [...e.normalize("NFKD").replace(wF, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => TF.get(e) ?? e).join("").toLowerCase();
+function TF(e) {
+	return [...e.normalize("NFKD").replace(CF, "").replace(/[\u0300-\u036f\p{P}]/gu, "")].map((e) => wF.get(e) ?? e).join("").toLowerCase();
 }
-var eI = class {
+var EF = class {
 	bearers = /* @__PURE__ */ new Map();
 	add(e, t) {
-		let n = EF(t);
+		let n = TF(t);
 		this.bearers.set(n, (this.bearers.get(n) ?? /* @__PURE__ */ new Set()).add(e));
 	}
 	isAmbiguous(e) {
-		return (this.bearers.get(EF(e))?.size ?? 0) > 1 || function(e) {
+		return (this.bearers.get(TF(e))?.size ?? 0) > 1 || function(e) {
 			let t = /\p{sc=Latin}/u.test(e) && /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}]/u.test(e), n = /[\u115f\u1160\u2800\u3164\uffa0\u{1d159}]| {2}|(?:^|[\p{sc=Latin} ])\p{Default_Ignorable_Code_Point}/u.test(e);
-			return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !EF(e);
+			return t || n || /@\S+\.\S/.test(e.normalize("NFKC")) || !TF(e);
 		}(e);
 	}
 }, 
 // src/lib/messaging/transport.ts
-tI = 3e4, nI = 1e3, rI = 4e3, iI = 6, aI = /* @__PURE__ */ new Set([
+eI = 3e4, tI = 1e3, nI = 4e3, rI = 6, iI = /* @__PURE__ */ new Set([
 	"network",
 	"interrupted",
 	"busy",
@@ -15204,19 +15209,19 @@ tI = 3e4, nI = 1e3, rI = 4e3, iI = 6, aI = /* @__PURE__ */ new Set([
 	"browser_storage",
 	"stale_epoch",
 	"use_dpop_nonce"
-]), Z = (e, t) => d(e).code === t, oI = (e) => aI.has(d(e).code);
-function sI(e) {
-	return Math.min(200 * 2 ** e, rI) * (.5 + Math.random() / 2);
+]), Z = (e, t) => d(e).code === t, aI = (e) => iI.has(d(e).code);
+function oI(e) {
+	return Math.min(200 * 2 ** e, nI) * (.5 + Math.random() / 2);
 }
 async function Q(e) {
 	for (let t = 0;; t++) try {
 		return await e();
 	} catch (e) {
-		if (!oI(e) || t + 1 === iI) throw e;
-		await new Promise((e) => setTimeout(e, sI(t)));
+		if (!aI(e) || t + 1 === rI) throw e;
+		await new Promise((e) => setTimeout(e, oI(t)));
 	}
 }
-var cI = class {
+var sI = class {
 	backend;
 	nonce = "";
 	onOverdue;
@@ -15224,7 +15229,7 @@ var cI = class {
 		this.backend = e;
 	}
 	watchRequest(e) {
-		let t = setTimeout(() => this.onOverdue?.(), nI);
+		let t = setTimeout(() => this.onOverdue?.(), tI);
 		return e.finally(() => clearTimeout(t));
 	}
 	call(e, t, n) {
@@ -15242,8 +15247,8 @@ var cI = class {
 		}
 	}
 	async fetch(e, t, n, r = null) {
-		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + fF + t, {
-			signal: AbortSignal.timeout(tI),
+		let i = await this.authorize(e, t, r), a = await fetch(this.backend.origin + dF + t, {
+			signal: AbortSignal.timeout(eI),
 			...n,
 			method: e,
 			credentials: "omit",
@@ -15269,7 +15274,7 @@ var cI = class {
 	}
 	async authorize(e, t, n) {
 		n && (this.nonce = n.nonce);
-		let r = await this.backend.agent.authorization(e, fF + t, n ?? (this.nonce ? {
+		let r = await this.backend.agent.authorization(e, dF + t, n ?? (this.nonce ? {
 			authorization: "",
 			nonce: this.nonce
 		} : null));
@@ -15281,23 +15286,23 @@ var cI = class {
 	}
 }, 
 // src/lib/messaging/xmpp.ts
-lI = "@xmpp.invalid", uI = 256, dI = (e) => e.endsWith(lI);
-function fI(e) {
+cI = "@xmpp.invalid", lI = 256, uI = (e) => e.endsWith(cI);
+function dI(e) {
 	let t = e.normalize("NFKC").trim().toLowerCase().replace(/^xmpp:|\.?(\/.*)?$/g, "");
 	if (!/^[^\s\p{C}"&':<>@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)*$/u.test(t)) return "";
-	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${lI}`;
-	return n.length > uI ? "" : n;
+	let n = `x_${encodeURIComponent(t).replace(/[!()*~]/g, (e) => `%${e.charCodeAt(0).toString(16)}`).toLowerCase().replaceAll("%", ":")}${cI}`;
+	return n.length > lI ? "" : n;
 }
-function pI(e) {
+function fI(e) {
 	try {
 		let t = decodeURIComponent(e.slice(2, -13).replaceAll(":", "%"));
-		return dI(e) && fI(t) === e ? t : "";
+		return uI(e) && dI(t) === e ? t : "";
 	} catch {
 		return "";
 	}
 }
 // src/lib/messaging/directory.ts
-var mI = 200, hI = 320, gI = 16, _I = 5e3, vI = class {
+var pI = 200, mI = 320, hI = 16, gI = 5e3, _I = class {
 	revision = 0;
 	services;
 	suffix;
@@ -15305,11 +15310,11 @@ var mI = 200, hI = 320, gI = 16, _I = 5e3, vI = class {
 	restored = /* @__PURE__ */ new Map();
 	requested = /* @__PURE__ */ new Set();
 	expired = /* @__PURE__ */ new Set();
-	namesakes = new eI();
+	namesakes = new EF();
 	withSharedName = /* @__PURE__ */ new Set();
 	batch = [];
 	constructor(e) {
-		this.services = e, this.suffix = `@${_F(e.backend.account)}`;
+		this.services = e, this.suffix = `@${gF(e.backend.account)}`;
 	}
 	async find(e) {
 		return this.remember(await Q(() => this.services.backend.agent.findPeople(e)));
@@ -15318,13 +15323,13 @@ var mI = 200, hI = 320, gI = 16, _I = 5e3, vI = class {
 		return this.remember(await this.services.backend.agent.findPeople(e, 100, t));
 	}
 	async lookUp(...e) {
-		let t = e.filter((e) => e.length <= hI && !dI(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(pI).map((e) => ({
+		let t = e.filter((e) => e.length <= mI && !uI(e)).map((e) => e.endsWith(this.suffix) ? e.slice(0, -this.suffix.length) : e), n = e.filter(fI).map((e) => ({
 			account: e,
-			name: pI(e),
+			name: fI(e),
 			email: ""
 		}));
 		for (let e of n) this.cache.set(e.account, e);
-		for (let e = 0; e < t.length; e += mI) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + mI)))));
+		for (let e = 0; e < t.length; e += pI) n.push(...this.remember(await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + pI)))));
 		for (let t of e) this.cache.has(t) || this.cache.set(t, null);
 		return this.services.changed(), n;
 	}
@@ -15353,8 +15358,8 @@ var mI = 200, hI = 320, gI = 16, _I = 5e3, vI = class {
 	}
 	async findRemoved(e) {
 		let t = e.filter((e) => e.endsWith(this.suffix)).map((e) => e.slice(0, -this.suffix.length)), n = new Set(t);
-		for (let e = 0; e < t.length; e += mI) {
-			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + mI)));
+		for (let e = 0; e < t.length; e += pI) {
+			let r = await Q(() => this.services.backend.agent.lookUpPeople(t.slice(e, e + pI)));
 			for (let e of r) e.removed || n.delete(e.id);
 		}
 		return [...n].map((e) => e + this.suffix);
@@ -15362,13 +15367,13 @@ var mI = 200, hI = 320, gI = 16, _I = 5e3, vI = class {
 	lookUpBatch() {
 		let { batch: e } = this;
 		this.batch = [];
-		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(_F)])].slice(0, gI), n = (e) => t.indexOf(_F(e));
+		let t = [.../* @__PURE__ */ new Set([this.suffix.slice(1), ...e.map(gF)])].slice(0, hI), n = (e) => t.indexOf(gF(e));
 		for (let t of new Set(e.map(n))) {
 			let r = e.filter((e) => n(e) === t);
 			this.lookUp(...r).catch(() => setTimeout(() => {
 				for (let e of r) this.requested.delete(e), this.cache.has(e) && this.expired.add(e);
 				this.services.changed();
-			}, _I));
+			}, gI));
 		}
 	}
 	remember(e) {
@@ -15388,8 +15393,8 @@ var mI = 200, hI = 320, gI = 16, _I = 5e3, vI = class {
 	}
 }, 
 // src/lib/messaging/attachment.ts
-yI = 2 ** 31, bI = 4 << 20, xI = 12, SI = 255, CI = (e) => Math.max(1, Math.ceil(e / bI));
-function wI(e) {
+vI = 2 ** 31, yI = 4 << 20, bI = 12, xI = 255, SI = (e) => Math.max(1, Math.ceil(e / yI));
+function CI(e) {
 	let [t, n] = [16, 32].map((e) => crypto.getRandomValues(new Uint8Array(e)));
 	return {
 		id: D(t),
@@ -15397,52 +15402,52 @@ function wI(e) {
 		size: e
 	};
 }
-function TI(e = []) {
+function wI(e = []) {
 	return e.flatMap(({ id: e, preview: t }) => t ? [e, t.id] : [e]);
 }
-function EI(e) {
-	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > SI ? [
+function TI(e) {
+	let t = [...e.replace(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}/\\]/gu, "_").trim()], n = t.length > xI ? [
 		...t.slice(0, 234),
 		"…",
 		...t.slice(-20)
 	] : t;
 	return n.every((e) => e === ".") ? "file" : n.join("");
 }
-var eL = (e) => typeof e == "object" && e ? e : {}, tL = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
-function nL(e) {
-	let { id: t, key: n, size: r } = eL(e);
-	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && tL(r, 0, yI) ? {
+var EI = (e) => typeof e == "object" && e ? e : {}, eL = (e, t, n) => typeof e == "number" && Number.isInteger(e) && e >= t && e <= n;
+function tL(e) {
+	let { id: t, key: n, size: r } = EI(e);
+	return typeof t == "string" && /^[0-9a-f]{32}$/.test(t) && typeof n == "string" && /^[A-Za-z0-9+/]{43}=$/.test(n) && eL(r, 0, vI) ? {
 		id: t,
 		key: n,
 		size: r
 	} : null;
 }
-function rL({ id: e, size: t }, n) {
+function nL({ id: e, size: t }, n) {
 	return y(...["sotto messaging 1 file", e].map(v).flatMap((e) => [b(e.length, 4), e]), b(t, 8), b(n, 8));
 }
-var iL = ({ key: e }, t) => crypto.subtle.importKey("raw", T(e), "AES-GCM", !1, [t]);
-async function aL(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(xI));
+var rL = ({ key: e }, t) => crypto.subtle.importKey("raw", T(e), "AES-GCM", !1, [t]);
+async function iL(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(bI));
 	return y(r, new Uint8Array(await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: rL(e, t)
-	}, await iL(e, "encrypt"), n)));
+		additionalData: nL(e, t)
+	}, await rL(e, "encrypt"), n)));
 }
-async function oL(e, t, n) {
+async function aL(e, t, n) {
 	let r = {
 		name: "AES-GCM",
-		iv: n.subarray(0, xI),
-		additionalData: rL(e, t)
-	}, i = await crypto.subtle.decrypt(r, await iL(e, "decrypt"), n.subarray(xI)).catch(() => null);
+		iv: n.subarray(0, bI),
+		additionalData: nL(e, t)
+	}, i = await crypto.subtle.decrypt(r, await rL(e, "decrypt"), n.subarray(bI)).catch(() => null);
 	if (i?.byteLength !== Math.min(4194304, e.size - t * 4194304)) throw new l("file_damaged", `chunk ${t} fails authentication`);
 	return new Uint8Array(i);
 }
 // src/lib/messaging/envelope.ts
-var sL = "sotto messaging 1", cL = 128, lL = 12, uL = 16, dL = 64;
-function fL({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
+var oL = "sotto messaging 1", sL = 128, cL = 12, lL = 16, uL = 64;
+function dL({ purpose: e, resource: t, key: n, sender: r, message: i = "", thread: a = 0, revision: o = 0 }) {
 	return y(...[
-		sL,
+		oL,
 		e,
 		t,
 		n,
@@ -15450,19 +15455,19 @@ function fL({ purpose: e, resource: t, key: n, sender: r, message: i = "", threa
 		i
 	].map(v).flatMap((e) => [b(e.length, 4), e]), b(a, 8), b(o, 8));
 }
-function pL(e) {
+function fL(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
 		salt: /* @__PURE__ */ new Uint8Array(),
-		info: v(`${sL} content`)
+		info: v(`${oL} content`)
 	};
 	return crypto.subtle.deriveKey(t, e, {
 		name: "AES-GCM",
 		length: 256
 	}, !1, ["encrypt", "decrypt"]);
 }
-async function mL(e) {
+async function pL(e) {
 	let t = {
 		name: "HKDF",
 		hash: "SHA-256",
@@ -15474,19 +15479,19 @@ async function mL(e) {
 	}, !0, ["encrypt"]);
 	return crypto.subtle.importKey("raw", await crypto.subtle.exportKey("raw", n), "HKDF", !1, ["deriveKey"]);
 }
-function hL(e) {
-	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / cL) * cL).fill(32);
+function mL(e) {
+	let t = v(JSON.stringify(e)), n = new Uint8Array(Math.ceil(t.length / sL) * sL).fill(32);
 	return n.set(t), n;
 }
-async function gL(e, t, n) {
-	let r = crypto.getRandomValues(new Uint8Array(lL)), i = await crypto.subtle.encrypt({
+async function hL(e, t, n) {
+	let r = crypto.getRandomValues(new Uint8Array(cL)), i = await crypto.subtle.encrypt({
 		name: "AES-GCM",
 		iv: r,
-		additionalData: fL(t)
-	}, e, hL(n));
+		additionalData: dL(t)
+	}, e, mL(n));
 	return btoa(Array.from(y(r, new Uint8Array(i)), (e) => String.fromCharCode(e)).join(""));
 }
-function _L(e) {
+function gL(e) {
 	let t = new TextDecoder("utf-8", { ignoreBOM: !0 }).decode(e), n;
 	try {
 		n = JSON.parse(t);
@@ -15495,36 +15500,36 @@ function _L(e) {
 	}
 	let r = 0;
 	for (let e of t.replace(/"(?:[^"\\]|\\.)*"/g, "")) {
-		if ("[{".includes(e) && ++r > dL) return null;
+		if ("[{".includes(e) && ++r > uL) return null;
 		"]}".includes(e) && r--;
 	}
 	return typeof n == "object" && !Array.isArray(n) ? n : null;
 }
-async function vL(e, t, n) {
+async function _L(e, t, n) {
 	try {
 		let r = T(n), i = {
 			name: "AES-GCM",
-			iv: r.subarray(0, lL),
-			additionalData: fL(t)
+			iv: r.subarray(0, cL),
+			additionalData: dL(t)
 		};
-		return _L(await crypto.subtle.decrypt(i, e, r.subarray(lL)));
+		return gL(await crypto.subtle.decrypt(i, e, r.subarray(cL)));
 	} catch {
 		return null;
 	}
 }
 // src/lib/messaging/quote.ts
-var yL = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
-function bL({ sender: e, thread: t, sequence: n }, r, i) {
+var vL = (e) => Number.isSafeInteger(e) && Number(e) >= 0;
+function yL({ sender: e, thread: t, sequence: n }, r, i) {
 	return `> ↩ <@${e}> ${i}/messages/${r}?${t ? `thread=${t}&` : ""}message=${n}`;
 }
 // src/lib/messaging/source.ts
-var xL = 80, SL = 320, CL = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
-function wL({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
-	return CL(i) ? e === i && t === "message" && !n && !r : !CL(e);
+var bL = 80, xL = 320, SL = (e = "") => /^src_[a-z2-7]{16}(@|$)/.test(e);
+function CL({ sender: e, purpose: t, thread: n, revision: r }, { userId: i }) {
+	return SL(i) ? e === i && t === "message" && !n && !r : !SL(e);
 }
-function TL(e, { userId: t, clientId: n = "" }) {
-	if (!e || !CL(t)) return e;
-	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? SL : xL).join("") } : {};
+function wL(e, { userId: t, clientId: n = "" }) {
+	if (!e || !SL(t)) return e;
+	let { text: r, username: i, files: a } = e, o = n.endsWith(" "), s = typeof i == "string" && i ? { username: Array.from(i).slice(0, o ? xL : bL).join("") } : {};
 	return {
 		text: r,
 		...o && { files: a },
@@ -15536,29 +15541,29 @@ function TL(e, { userId: t, clientId: n = "" }) {
 	};
 }
 // src/lib/messaging/message.ts
-var EL = 32, eR = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
-function tR(e) {
+var TL = 32, EL = (e) => Array.isArray(e) ? e.filter((e) => typeof e == "string") : [];
+function eR(e) {
 	if (function(e) {
-		return lL + hL(e).length + uL;
-	}(e) > 65536) throw new l("too_large", `a message has at most ${pF} bytes of ciphertext`);
+		return cL + mL(e).length + lL;
+	}(e) > 65536) throw new l("too_large", `a message has at most ${fF} bytes of ciphertext`);
 	if ((e.files?.length ?? 0) > 10) throw new l("too_large", "a message has at most 10 files");
 	if ((e.mentions?.length ?? 0) > 100) throw new l("too_large", "a message has at most 100 mentions", 0, "too-many-mentions");
 }
-function nR(e) {
+function tR(e) {
 	return {
 		purpose: "reactions",
 		message: `${e.sender}/${e.id}`
 	};
 }
-async function rR(e, t, n, { sender: r, content: i }) {
-	let a = eR((await e.open({
-		...nR(n),
+async function nR(e, t, n, { sender: r, content: i }) {
+	let a = EL((await e.open({
+		...tR(n),
 		resource: t,
 		sender: r
 	}, i))?.emoji);
-	return [...new Set(a)].filter((e) => e && e.length <= EL);
+	return [...new Set(a)].filter((e) => e && e.length <= TL);
 }
-async function iR(e, t, n) {
+async function rR(e, t, n) {
 	let { sequence: r, version: i, id: a, kind: o, sender: s, thread: c = 0, replies: l = 0, revision: u = 0 } = n, [d, f] = await Promise.all([n.content ? e.open({
 		purpose: "message",
 		resource: t,
@@ -15568,7 +15573,7 @@ async function iR(e, t, n) {
 		revision: u
 	}, n.content) : null, Promise.all((n.reactions ?? []).map(async (r) => ({
 		account: r.sender,
-		emoji: await rR(e, t, n, r)
+		emoji: await nR(e, t, n, r)
 	})))]), p = /* @__PURE__ */ new Map();
 	for (let { account: e, emoji: t } of f) for (let n of t) p.set(n, [...p.get(n) ?? [], e]);
 	let m = function(e) {
@@ -15585,15 +15590,15 @@ async function iR(e, t, n) {
 			} : t === "transcript" && typeof r == "number" ? {
 				kind: t,
 				parts: r
-			} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : gF(i) && /^[\w-]{43}$/.test(a)) ? {
+			} : t !== "recording" || typeof i != "string" || typeof a != "string" ? null : (a === "" ? /^\d{8}T\d{6}Z-[a-z2-7]{16}$/.test(i) : hF(i) && /^[\w-]{43}$/.test(a)) ? {
 				kind: t,
 				id: i,
 				key: a
 			} : null;
 		})(e.call), o = (t = e.files, (Array.isArray(t) ? t : []).slice(0, 10).flatMap((e) => {
-			let { name: t, type: n, preview: r } = eL(e), [i, a] = [nL(e), function(e) {
-				let [t, { width: n, height: r }] = [nL(e), eL(e)];
-				return t && t.size <= 524288 && tL(n, 1, 1024) && tL(r, 1, 1024) ? {
+			let { name: t, type: n, preview: r } = EI(e), [i, a] = [tL(e), function(e) {
+				let [t, { width: n, height: r }] = [tL(e), EI(e)];
+				return t && t.size <= 524288 && eL(n, 1, 1024) && eL(r, 1, 1024) ? {
 					...t,
 					width: n,
 					height: r
@@ -15601,13 +15606,13 @@ async function iR(e, t, n) {
 			}(r)];
 			return !i || typeof t != "string" ? [] : [{
 				...i,
-				name: EI(t),
+				name: TI(t),
 				...typeof n == "string" && n ? { type: n } : {},
 				...a ? { preview: a } : {}
 			}];
 		})), s = function(e) {
 			let { sequence: t, thread: n = 0, sender: r, id: i } = e ?? {};
-			return yL(t) && yL(n) && n < t && typeof r == "string" && typeof i == "string" ? {
+			return vL(t) && vL(n) && n < t && typeof r == "string" && typeof i == "string" ? {
 				sequence: t,
 				thread: n,
 				sender: r,
@@ -15622,7 +15627,7 @@ async function iR(e, t, n) {
 		}(e.undelivered);
 		return {
 			text: n,
-			mentions: eR(r),
+			mentions: EL(r),
 			...a && { call: a },
 			...s && { quote: s },
 			...c && { undelivered: c },
@@ -15649,14 +15654,14 @@ async function iR(e, t, n) {
 		...n.reactionsVersion ? { reactionsVersion: n.reactionsVersion } : {},
 		created: new Date(n.created),
 		unreadable: o === "text" && !h && !m,
-		...d && CL(s) && { webhook: d.webhook }
+		...d && SL(s) && { webhook: d.webhook }
 	};
 }
-function aR(e) {
+function iR(e) {
 	if (e && !e.trim()) throw new l("bad_request", "a title cannot consist of white space");
 }
 // src/lib/messaging/reactions.ts
-var oR = 16, sR = class {
+var aR = 16, oR = class {
 	services;
 	path;
 	resource;
@@ -15669,7 +15674,7 @@ var oR = 16, sR = class {
 	}
 	select(e) {
 		let t = e.reactionsVersion ? this.copies.get(e.sequence) : void 0;
-		return t ? lR(t, e.reactions) : e.reactions;
+		return t ? cR(t, e.reactions) : e.reactions;
 	}
 	async load(e) {
 		e.reactionsVersion && await this.enqueue(this.obtainCopy(e));
@@ -15677,9 +15682,9 @@ var oR = 16, sR = class {
 	async complete(e) {
 		if (!e.reactionsVersion) return e;
 		let t = this.obtainCopy(e);
-		return await this.enqueue(t).catch(cR), {
+		return await this.enqueue(t).catch(sR), {
 			...e,
-			reactions: lR(t, e.reactions)
+			reactions: cR(t, e.reactions)
 		};
 	}
 	async apply(e, t) {
@@ -15690,9 +15695,9 @@ var oR = 16, sR = class {
 			version: r,
 			reactionsVersion: r
 		} : void 0;
-		return a && (n.message = a), await this.enqueue(n, t).catch(cR), a && {
+		return a && (n.message = a), await this.enqueue(n, t).catch(sR), a && {
 			...a,
-			reactions: lR(n, a.reactions)
+			reactions: cR(n, a.reactions)
 		};
 	}
 	discard(e = 0, t = 1e400) {
@@ -15709,7 +15714,7 @@ var oR = 16, sR = class {
 		};
 		n > i.message.version && (i.message = e), r <= i.version && (i.version = Math.max(i.version, n)), i.wanted = Math.max(i.wanted, r), this.copies.delete(t), this.copies.set(t, i);
 		let [a = 0] = this.copies.keys();
-		return this.copies.size > oR && !this.services.backend.defersReactions && this.copies.delete(a), i;
+		return this.copies.size > aR && !this.services.backend.defersReactions && this.copies.delete(a), i;
 	}
 	enqueue(e, t) {
 		let n = e.queue.then(async () => {
@@ -15728,7 +15733,7 @@ var oR = 16, sR = class {
 	async applyPage(e, { changes: t, version: n, more: r }) {
 		let i = await Q(() => Promise.all(t.map(async ({ sender: t, content: n }) => ({
 			sender: t,
-			emoji: n ? await rR(this.services.backend.keyring, this.resource, e.message, {
+			emoji: n ? await nR(this.services.backend.keyring, this.resource, e.message, {
 				sender: t,
 				content: n
 			}) : []
@@ -15737,10 +15742,10 @@ var oR = 16, sR = class {
 		e.version = Math.max(e.version, n), e.isLoaded ||= !r, e.merged = void 0, this.services.changed();
 	}
 };
-function cR(e) {
+function sR(e) {
 	if (!Z(e, "not_found")) throw e;
 }
-function lR(e, t) {
+function cR(e, t) {
 	if (e.merged?.carried === t) return e.merged.all;
 	let n = new Map([...t].map(([e, t]) => [e, [...t]])), r = new Set([...t.values()].flat());
 	for (let [t, i] of e.emoji) if (!r.has(t)) for (let e of i) n.has(e) || n.set(e, []), n.get(e)?.push(t);
@@ -15750,9 +15755,9 @@ function lR(e, t) {
 	}, n;
 }
 // src/lib/messaging/zip.ts
-var uR = 65535, dR = 0xffffffff, fR = 20, pR = 45, mR = 8, hR = 2056, gR;
-function _R(e, t) {
-	let n = gR ??= Int32Array.from({ length: 256 }, (e, t) => {
+var lR = 65535, uR = 0xffffffff, dR = 20, fR = 45, pR = 8, mR = 2056, hR;
+function gR(e, t) {
+	let n = hR ??= Int32Array.from({ length: 256 }, (e, t) => {
 		for (let e = 0; e < 8; e++) t = t >>> 1 ^ (t & 1 ? 0xedb88320 : 0);
 		return t;
 	}), r = ~e;
@@ -15760,7 +15765,7 @@ function _R(e, t) {
 	return ~r >>> 0;
 }
 var $ = (e, ...t) => Uint8Array.from(t.flatMap((t) => Array.from({ length: e }, (e, n) => Math.floor(t / 256 ** n) % 256)));
-function vR(e) {
+function _R(e) {
 	let t = e[Symbol.asyncIterator]();
 	return new ReadableStream({
 		async pull(e) {
@@ -15770,7 +15775,7 @@ function vR(e) {
 		cancel: () => void t.return?.().catch(() => void 0)
 	}, { highWaterMark: 0 });
 }
-async function* yR(e) {
+async function* vR(e) {
 	let t = e.getReader();
 	try {
 		for (let e = await t.read(); !e.done; e = await t.read()) yield e.value;
@@ -15778,36 +15783,36 @@ async function* yR(e) {
 		t.cancel().catch(() => void 0);
 	}
 }
-async function* bR(e, t) {
-	let n = $(2, hR, mR, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
+async function* yR(e, t) {
+	let n = $(2, mR, pR, t.getHours() << 11 | t.getMinutes() << 5 | t.getSeconds() >> 1, Math.max(0, t.getFullYear() - 1980) << 9 | t.getMonth() + 1 << 5 | t.getDate()), r = [], i = 0;
 	for await (let t of e) {
-		let e = v(t.name), a = y($(4, 67324752), $(2, fR), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
+		let e = v(t.name), a = y($(4, 67324752), $(2, dR), n, $(4, 0, 0, 0), $(2, e.length, 0), e);
 		yield a;
 		let [o, s, c] = [
 			0,
 			0,
 			0
 		], u = async function* () {
-			for await (let e of t.content) o = _R(o, e), s += e.length, e.length > 0 && (yield e);
+			for await (let e of t.content) o = gR(o, e), s += e.length, e.length > 0 && (yield e);
 		};
-		for await (let e of yR(vR(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
-		if (Math.max(s, c) >= dR) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
+		for await (let e of vR(_R(u()).pipeThrough(new CompressionStream("deflate-raw")))) c += e.length, yield e;
+		if (Math.max(s, c) >= uR) throw new l("too_large", "an entry of the archive exceeds 4 GiB");
 		let d = $(4, 0x8074b50, o, c, s);
 		yield d;
-		let f = i >= dR ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? pR : fR;
-		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, dR)), e, f)), i += a.length + c + d.length;
+		let f = i >= uR ? y($(2, 1, 8), $(8, i)) : /* @__PURE__ */ new Uint8Array(), p = f.length > 0 ? fR : dR;
+		r.push(y($(4, 33639248), $(2, p, p), n, $(4, o, c, s), $(2, e.length, f.length, 0, 0, 0), $(4, 0, Math.min(i, uR)), e, f)), i += a.length + c + d.length;
 	}
 	yield* r, yield function(e, t, n) {
-		let r = Math.min(e, uR), i = y($(4, 0x6054b50), $(2, 0, 0, r, r), $(4, Math.min(t, dR), Math.min(n, dR)), $(2, 0));
-		return e < uR && t < dR && n < dR ? i : y($(4, 0x6064b50), $(8, 44), $(2, pR, pR), $(4, 0, 0), $(8, e, e, t, n), $(4, 0x7064b50, 0), $(8, n + t), $(4, 1), i);
+		let r = Math.min(e, lR), i = y($(4, 0x6054b50), $(2, 0, 0, r, r), $(4, Math.min(t, uR), Math.min(n, uR)), $(2, 0));
+		return e < lR && t < uR && n < uR ? i : y($(4, 0x6064b50), $(8, 44), $(2, fR, fR), $(4, 0, 0), $(8, e, e, t, n), $(4, 0x7064b50, 0), $(8, n + t), $(4, 1), i);
 	}(r.length, r.reduce((e, t) => e + t.length, 0), i);
 }
 // src/lib/messaging/export.ts
-var xR = 1, SR = "the content cannot be decrypted", CR = (e) => e.length > 0 ? e : void 0;
-async function* wR(e, t = []) {
+var bR = 1, xR = "the content cannot be decrypted", SR = (e) => e.length > 0 ? e : void 0;
+async function* CR(e, t = []) {
 	e.done || (yield e.value), yield* t;
 }
-var TR = class {
+var wR = class {
 	services;
 	directory;
 	started = /* @__PURE__ */ new Date(Math.floor(Date.now() / 1e3) * 1e3);
@@ -15817,7 +15822,7 @@ var TR = class {
 		this.services = e, this.directory = t;
 	}
 	write(e, t) {
-		return vR(bR(this.listEntries(e, t), this.started));
+		return _R(yR(this.listEntries(e, t), this.started));
 	}
 	async *listEntries(e, t) {
 		let { account: n } = this.services.backend, r = (await e()).sort((e, t) => e.id < t.id ? -1 : 1), i = [], a = () => t?.({
@@ -15845,7 +15850,7 @@ var TR = class {
 				}), a = await n.next();
 				t.failedFiles?.[r] || (yield {
 					name: r,
-					content: wR(a, n)
+					content: CR(a, n)
 				});
 			}
 			t.error && this.gaps++, i.push(t);
@@ -15855,7 +15860,7 @@ var TR = class {
 			name: e.name,
 			email: e.email
 		})), s = {
-			format: xR,
+			format: bR,
 			account: n,
 			exported: this.started.toJSON().replace(".000", ""),
 			spaces: i,
@@ -15863,7 +15868,7 @@ var TR = class {
 		};
 		yield {
 			name: "export.json",
-			content: wR({ value: v(`${JSON.stringify(s, null, 2)}
+			content: CR({ value: v(`${JSON.stringify(s, null, 2)}
 `) })
 		}, a();
 	}
@@ -15875,13 +15880,13 @@ var TR = class {
 			Object.assign(t, {
 				title: i || void 0,
 				peer: o || void 0,
-				error: a ? SR : void 0
+				error: a ? xR : void 0
 			}), t.members = (await e.members.list().catch((e) => {
 				if (o && d(e).code === "forbidden") return [];
 				throw e;
 			})).map(({ account: e }) => e);
 			for (let e of t.members) this.accounts.add(e);
-			let s = new sR({
+			let s = new oR({
 				...this.services,
 				backend: {
 					...this.services.backend,
@@ -15900,10 +15905,10 @@ var TR = class {
 	}
 	async *readFile(e, t, n) {
 		try {
-			yield* yR(e.files.open(t));
+			yield* vR(e.files.open(t));
 		} catch (e) {
 			let { code: t, message: r } = d(e);
-			if (oI(e) || t === "unauthorized") throw e;
+			if (aI(e) || t === "unauthorized") throw e;
 			this.gaps++, n(r);
 		}
 	}
@@ -15935,16 +15940,16 @@ var TR = class {
 			text: d?.text || void 0,
 			meeting: d?.meeting,
 			quote: d?.quote?.sequence,
-			accounts: CR(f),
+			accounts: SR(f),
 			changedBy: p && Object.fromEntries(p),
 			reactions: m.size > 0 ? Object.fromEntries(m) : void 0,
-			files: CR(h),
-			error: t.unreadable ? SR : void 0
+			files: SR(h),
+			error: t.unreadable ? xR : void 0
 		};
 	}
 }, 
 // src/lib/messaging/follower.ts
-ER = class {
+TR = class {
 	space;
 	transport;
 	report;
@@ -16018,7 +16023,7 @@ ER = class {
 	}
 };
 // src/lib/messaging/marks.ts
-async function ez({ kms: e }, t, n) {
+async function ER({ kms: e }, t, n) {
 	try {
 		await e.markResource(t, n);
 	} catch (e) {
@@ -16026,12 +16031,12 @@ async function ez({ kms: e }, t, n) {
 	}
 }
 // src/lib/messaging/outbox.ts
-var tz = /* @__PURE__ */ new Set([
+var ez = /* @__PURE__ */ new Set([
 	"unauthorized",
 	"identity_changed",
 	"sealed",
 	"no_messaging"
-]), nz = (e) => oI(e) || tz.has(d(e).code), rz = class {
+]), tz = (e) => aI(e) || ez.has(d(e).code), nz = class {
 	store;
 	submit;
 	changed;
@@ -16087,7 +16092,7 @@ var tz = /* @__PURE__ */ new Set([
 		let r = null;
 		try {
 			r = await this.submit(e).then(() => this.store.remove(t), (e) => {
-				if (nz(e)) throw e;
+				if (tz(e)) throw e;
 				return this.store.setError(t, d(e).code, d(e).cause?.replaceAll("-", "_"), d(e).subject);
 			}), this.backoffs.delete(n);
 		} catch {
@@ -16103,11 +16108,11 @@ var tz = /* @__PURE__ */ new Set([
 		};
 		this.backoffs.set(e, t), t.timer = setTimeout(() => {
 			t.timer = null, this.store.list().then((e) => this.adopt(e), () => this.backOff(e));
-		}, sI(t.failures++));
+		}, oI(t.failures++));
 	}
 }, 
 // src/lib/messaging/push.ts
-iz = class {
+rz = class {
 	transport;
 	constructor(e) {
 		this.transport = e;
@@ -16136,9 +16141,9 @@ iz = class {
 			if (!Z(e, "not_found")) throw e;
 		});
 	}
-}, az = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), oz = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, sz = 96, cz = 4, lz = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", uz = RegExp(`(\\p{Script=Han})(${lz}?)`, "gu"), dz = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), fz = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), pz = RegExp(`(?<=..)(?:${fz.join("|")})$`, "u");
-function mz(e) {
-	if (oz.test(e) || function(e) {
+}, iz = new Map("髙高 﨑崎 嵜崎 碕崎 𠮷吉 濵浜 濱浜 邊辺 邉辺 齋斉 齊斉 斎斉 嶋島 嶌島 冨富 峯峰 舘館 桒桑 栁柳 槇槙 籔薮 藪薮\n檜桧 曾曽 埜野 淵渕 德徳 瀨瀬 賴頼 黑黒 龍竜 瀧滝 澤沢 廣広 國国 櫻桜 眞真 惠恵 榮栄 條条 萬万 與与 壽寿 豐豊\n藏蔵 龜亀 關関 鹽塩 橫横 淺浅 增増 淸清 靑青 寬寛 來来 彌弥 禮礼 實実 將将 晉晋 亞亜 惡悪 壓圧 圍囲 爲為 醫医\n壹壱 稻稲 飮飲 隱隠 營営 衞衛 驛駅 圓円 緣縁 艷艶 應応 歐欧 毆殴 奧奥 溫温 穩穏 假仮 價価 畫画 會会 繪絵 壞壊\n懷懐 擴拡 殼殻 覺覚 學学 嶽岳 樂楽 渴渇 卷巻 陷陥 勸勧 歡歓 觀観 巖巌 顏顔 氣気 歸帰 僞偽 戲戯 犧犠 舊旧 據拠\n擧挙 虛虚 峽峡 挾挟 狹狭 鄕郷 曉暁 區区 驅駆 勳勲 薰薫 徑径 莖茎 揭掲 溪渓 經経 螢蛍 輕軽 繼継 鷄鶏 藝芸 擊撃\n缺欠 硏研 縣県 儉倹 劍剣 險険 圈圏 檢検 獻献 權権 顯顕 驗験 嚴厳 效効 恆恒 黃黄 鑛鉱 號号 碎砕 濟済 劑剤 雜雑\n參参 棧桟 蠶蚕 慘惨 贊賛 殘残 絲糸 齒歯 兒児 辭辞 濕湿 寫写 舍舎 釋釈 收収 從従 澁渋 獸獣 縱縦 肅粛 處処 緖緒\n敍叙 稱称 涉渉 燒焼 證証 奬奨 狀状 乘乗 淨浄 剩剰 疊畳 繩縄 壤壌 孃嬢 讓譲 釀醸 觸触 囑嘱 寢寝 愼慎 盡尽 圖図\n粹粋 醉酔 穗穂 隨随 髓髄 樞枢 數数 聲声 靜静 竊窃 攝摂 專専 戰戦 踐践 錢銭 潛潜 纖繊 禪禅 雙双 壯壮 爭争 莊荘\n搜捜 插挿 巢巣 裝装 總総 騷騒 臟臓 卽即 屬属 續続 墮堕 對対 體体 帶帯 滯滞 臺台 擇択 擔担 單単 膽胆 團団 斷断\n彈弾 遲遅 癡痴 蟲虫 晝昼 鑄鋳 廳庁 徵徴 聽聴 鎭鎮 遞逓 鐵鉄 點点 轉転 傳伝 燈灯 當当 黨党 盜盗 鬭闘 獨独 讀読\n屆届 貳弐 惱悩 腦脳 霸覇 拜拝 廢廃 賣売 麥麦 發発 髮髪 拔抜 晚晩 蠻蛮 祕秘 甁瓶 拂払 佛仏 倂併 竝並 變変 辨弁\n瓣弁 辯弁 步歩 舖舗 寶宝 沒没 飜翻 每毎 滿満 默黙 譯訳 藥薬 豫予 餘余 譽誉 搖揺 樣様 謠謡 遙遥 亂乱 覽覧 兩両\n獵猟 綠緑 淚涙 壘塁 勵励 戾戻 靈霊 齡齢 曆暦 歷歴 戀恋 鍊錬 爐炉 勞労 郞郎 樓楼 錄録 灣湾 內内 戶戸 吳呉 彥彦\n產産 歲歳 稅税 說説 悅悦 尙尚 聰聡 鷗鴎 凜凛 堯尭 剝剥 頰頬 塡填 𠮟叱\nぁあ ぃい ぅう ぇえ ぉお ゎわ ゕか ゖけ ぢじ づず ゐい ゑえ ςσ ёе øo łl đd ıi ’'\nœoe æae þth ðd ħh əe ɓb ɗd ƙk ƴy ʼ' ʻ' ѐе ѝи ґг\nٱا ىي یي کك ةه ەه ہه\nךכ םמ ןנ ףפ ץצ\nँं ൺണ് ൻന് ർര് ൽല് ൾള്".split(/\s/).map(([e, ...t]) => [e, t.join("")])), az = /(?![\u{e0020}-\u{e007f}])[\p{Cf}\u055b\u055c\u055e\u0640]|\p{Variation_Selector}|\p{Emoji_Modifier}/u, oz = 96, sz = 4, cz = "(?:[わもがら]?[いきぎしちびみりえけげせてべめれ]|っ)", lz = RegExp(`(\\p{Script=Han})(${cz}?)`, "gu"), uz = "و ف لل ب ك ل ال ו כש ש ב כ ל מ ה".split(" "), dz = "에서는 에서 에게 에는 으로 까지 부터 은 는 을 를 에".split(" "), fz = RegExp(`(?<=..)(?:${dz.join("|")})$`, "u");
+function pz(e) {
+	if (az.test(e) || function(e) {
 		let t = e.charCodeAt(0), n = (e, n) => t >= e && t <= n;
 		return n(2304, 3327) ? t % 128 == 60 || n(2385, 2388) : t < 2304 ? !n(1920, 1983) && /\p{Mn}/u.test(e) : n(4957, 4959) || n(6832, 6911) || n(7616, 7679);
 	}(e)) return "";
@@ -16148,13 +16153,13 @@ function mz(e) {
 		return String(t % 10);
 	}(e.codePointAt(0));
 	let t = /[\p{sc=Latin}\p{sc=Greek}\p{sc=Arabic}\p{sc=Devanagari}]/u.test(e) ? [...e.normalize("NFD")][0] : e;
-	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - sz)), az.get(t) ?? t.replace("ß", "ss");
+	return /[ァ-ヶ]/.test(t) && (t = String.fromCharCode(t.charCodeAt(0) - oz)), iz.get(t) ?? t.replace("ß", "ss");
 }
-var hz = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, mz);
-function gz(e) {
+var mz = (e) => e.toLowerCase().replace(/\P{ASCII}/gu, pz);
+function hz(e) {
 	let t = "", n = "", r = [];
 	for (let { 0: i, 1: a, index: o } of e.matchAll(/([ケヶ](?=[月所国年]))|ヴ[ァィェォアイエオ]|[^]/gu)) {
-		let e = a ? "か" : hz(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
+		let e = a ? "か" : mz(i).replace(/ゔ(.?)/, (e, t) => "ばびぶべぼ"["あいうえお".indexOf(t || "う")]);
 		for (e === "々" && n || (n = e), t += n; r.length < t.length;) r.push(o);
 	}
 	return {
@@ -16163,7 +16168,7 @@ function gz(e) {
 	};
 }
 // src/lib/messaging/matches.ts
-var _z = `${[
+var gz = `${[
 	"Han",
 	"Hiragana",
 	"Katakana",
@@ -16172,12 +16177,12 @@ var _z = `${[
 	"Lao",
 	"Khmer",
 	"Myanmar"
-].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, vz = `(?![${_z}])[\\p{L}\\p{Nd}]\\p{M}*`, yz = RegExp(`^${vz}`, "u"), bz = RegExp(`${vz}$`, "u"), xz = /[^][\p{M}\uff9e\uff9f]*/gu, Sz = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Cz = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-function wz(e, t) {
-	let n = t.map(Sz).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (yz.test(e) ? `(?<!${vz})` : "") + Cz(e) + (bz.test(e) ? `(?!\\p{M}|${vz})` : ""));
+].map((e) => `\\p{Script=${e}}`).join("")}\\u30fc`, _z = `(?![${gz}])[\\p{L}\\p{Nd}]\\p{M}*`, vz = RegExp(`^${_z}`, "u"), yz = RegExp(`${_z}$`, "u"), bz = /[^][\p{M}\uff9e\uff9f]*/gu, xz = (e) => e.replace(/™/g, " ").normalize("NFKC").toLowerCase().replaceAll("ς", "σ"), Sz = (e) => e.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+function Cz(e, t) {
+	let n = t.map(xz).filter(Boolean).sort((e, t) => t.length - e.length).map((e) => (vz.test(e) ? `(?<!${_z})` : "") + Sz(e) + (yz.test(e) ? `(?!\\p{M}|${_z})` : ""));
 	if (n.length === 0) return [];
 	let r = "", i = [];
-	for (let { 0: t, index: n } of e.matchAll(xz)) for (r += Sz(t); i.length < r.length;) i.push({
+	for (let { 0: t, index: n } of e.matchAll(bz)) for (r += xz(t); i.length < r.length;) i.push({
 		start: n,
 		end: n + t.length
 	});
@@ -16192,55 +16197,55 @@ function wz(e, t) {
 	return a;
 }
 // src/lib/messaging/variants.ts
-var Tz = 3, Ez = /^(?:[stdm]|ll|re|ve|)$/, eB = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
-function tB(e) {
+var wz = 3, Tz = /^(?:[stdm]|ll|re|ve|)$/, Ez = /^(?:(?:[cdjlmnst]|\w*qu|(?:a|da|de|ne|su|que)ll|un|quest)'(?=..)|ال(?=...))/u;
+function eB(e) {
 	let [t = "", ...n] = e.split("'"), r = n.join("'");
 	if (n.length > 0) return [
 		t.length > 1 && r !== "t" ? t : "",
 		r,
 		...n
-	].filter((e) => !Ez.test(e));
+	].filter((e) => !Tz.test(e));
 	let i = [e];
-	for (let e of dz) {
+	for (let e of uz) {
 		let t = i.at(-1);
-		t.startsWith(e) && t.length > Tz && i.push(t.slice(e.length));
+		t.startsWith(e) && t.length > wz && i.push(t.slice(e.length));
 	}
 	return i.slice(1);
 }
-function nB(e) {
+function tB(e) {
 	let t = e.toLowerCase(), n = t.replace(/[äöüø]/g, "$&e").replace(/å/g, "aa");
-	return n === t ? [] : [hz(n)];
+	return n === t ? [] : [mz(n)];
 }
-function rB(e, t) {
-	let n = hz(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(eB, "");
-	return nB(e).concat(r === n ? [] : r);
+function nB(e, t) {
+	let n = mz(e), r = /^v\d+$/.test(n) && /^\.\d/.test(t) ? n.slice(1) : n.replace(Ez, "");
+	return tB(e).concat(r === n ? [] : r);
 }
 // src/lib/messaging/localquery.ts
-var iB = 3, aB = 7, oB = 4, sB = 7, cB = `(?:(?![${_z}])[\\p{L}\\p{Nd}]\\p{M}*)`, lB = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", uB = new RegExp([
-	`([${_z}][${_z}\\p{Variation_Selector}\\u200b]*)`,
+var rB = 3, iB = 7, aB = 4, oB = 7, sB = `(?:(?![${gz}])[\\p{L}\\p{Nd}]\\p{M}*)`, cB = "\\p{So}[\\p{Variation_Selector}\\p{Emoji_Modifier}\\u{e0020}-\\u{e007f}]*", lB = new RegExp([
+	`([${gz}][${gz}\\p{Variation_Selector}\\u200b]*)`,
 	"[1-9]\\d{0,2}(?:,\\d{3})+\\b",
 	"[A-Za-z](?:\\+\\+|#)",
-	`${cB}+(?:(?:['\\u2019]|(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e])+\\p{M}*${cB}+)*`,
+	`${sB}+(?:(?:['\\u2019]|(?![\\u200b\\u200c])[\\p{Cf}\\u055b\\u055c\\u055e])+\\p{M}*${sB}+)*`,
 	"\\p{Regional_Indicator}{2}",
-	`${lB}(?:\\u200d${lB})*`
-].join("|"), "gu"), dB = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, fB = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, pB = RegExp(`(?<=[${_z}])(?:[*\`]|~~)+(?=[${_z}])`, "gu"), mB = (e) => ((e) => [e.replace(fB, "$1"), ...Array.from(e.matchAll(fB), (e) => e[2])].join("\n"))(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(pB, ""), hB = (e) => hz(e.replaceAll(",", "")), gB = (e) => e.length >= aB && /^\d*[a-f][\da-f]*$/.test(e);
-function _B(e) {
-	return [...e.matchAll(uB)].map(({ 0: e, 1: t, index: n }) => ({
+	`${cB}(?:\\u200d${cB})*`
+].join("|"), "gu"), uB = /,|(?<=\p{Nd})(?=[^\p{Nd},])|(?<=[^\p{Nd},])(?=\p{Nd})|(?<!\p{Lu})(?=\p{Lu})|(?=\p{Lu}\p{Ll})(?!.s$)/u, dB = /\[((?:[^[\]]|\[[^[\]]*\])+)\]\(((?:https?:\/\/|mailto:)(?:[^\s()]|\([^\s()]*\))+)\)/g, fB = RegExp(`(?<=[${gz}])(?:[*\`]|~~)+(?=[${gz}])`, "gu"), pB = (e) => ((e) => [e.replace(dB, "$1"), ...Array.from(e.matchAll(dB), (e) => e[2])].join("\n"))(e.replace(/<@[^\s<>]+>|™/g, " ").normalize("NFKC")).replace(fB, ""), mB = (e) => mz(e.replaceAll(",", "")), hB = (e) => e.length >= iB && /^\d*[a-f][\da-f]*$/.test(e);
+function gB(e) {
+	return [...e.matchAll(lB)].map(({ 0: e, 1: t, index: n }) => ({
 		written: e,
 		start: n,
 		end: n + e.length,
 		isRun: !!t
 	}));
 }
-function vB(e, t) {
+function _B(e, t) {
 	let n = 0;
 	return t.flatMap(({ end: r, isRun: i }, a) => {
 		let o = t[a + 1];
 		if (o && !i && !o.isRun && /^[-\u2010\u2212\u05be\u200c\u00b7\u2027\u05f3\u05f4\u2018"]$/.test(e.slice(r, o.start))) return [];
 		let s = t.slice(n, a + 1);
-		if (n = a + 1, i || s.length > oB) return [];
-		let c = s.map((e) => hB(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < sB;
-		return l === c || u ? [] : [l, ...s.length > 1 ? tB(c.replaceAll("-", "")) : []].map((e) => ({
+		if (n = a + 1, i || s.length > aB) return [];
+		let c = s.map((e) => mB(e.written)).join("-"), l = c.replace(/['-]/g, ""), u = /'(?:d|ll)$/.test(c) || /\d-\d/.test(c) && l.length < oB;
+		return l === c || u ? [] : [l, ...s.length > 1 ? eB(c.replaceAll("-", "")) : []].map((e) => ({
 			written: e,
 			start: s[0].start,
 			end: r,
@@ -16248,54 +16253,54 @@ function vB(e, t) {
 		}));
 	});
 }
-function yB({ written: e, start: t }, n) {
-	return !n || n.isRun || n.end !== t ? !1 : fz.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
+function vB({ written: e, start: t }, n) {
+	return !n || n.isRun || n.end !== t ? !1 : dz.includes(e) || /^[이가의와과도로만]$/.test(e) && /[^\d,]/.test(n.written);
 }
-function bB(e, { exact: t, prefix: n }) {
-	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? aB : iB), i = (t) => t.startsWith(e) && (n || r && (gB(t) || !/^\d\d/.test(t.slice(e.length - 1))));
+function yB(e, { exact: t, prefix: n }) {
+	let r = !t && /^[\p{L}\p{Nd}]/u.test(e) && e.length >= (/^\d+$/.test(e) ? iB : rB), i = (t) => t.startsWith(e) && (n || r && (hB(t) || !/^\d\d/.test(t.slice(e.length - 1))));
 	return (n) => {
-		let r = hB(n);
+		let r = mB(n);
 		if ([
 			r,
-			...tB(r),
-			...nB(n)
+			...eB(r),
+			...tB(n)
 		].some((t) => t === e || i(t))) return !0;
-		if (!r.includes(e) || gB(r) && !/^[a-f]+\d+$/.test(r)) return !1;
-		let a = n.split(dB).map(hB);
+		if (!r.includes(e) || hB(r) && !/^[a-f]+\d+$/.test(r)) return !1;
+		let a = n.split(uB).map(mB);
 		return a.some((n, r) => !t && (n === e || n.replace(/^0+(?=[1-9]\d\d)/, "") === e) || i(a.slice(r).join("")));
 	};
 }
-function xB({ written: e, exact: t, prefix: n }, r, i) {
-	let a = gz(e).folded, o = RegExp((r ? "^" : "") + (t ? a : function(e) {
-		let t = e.replace(pz, "");
-		return t.length >= cz && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(uz)?.length ?? 0) < 2 ? t : t.replace(uz, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${lz}?` : n);
+function bB({ written: e, exact: t, prefix: n }, r, i) {
+	let a = hz(e).folded, o = RegExp((r ? "^" : "") + (t ? a : function(e) {
+		let t = e.replace(fz, "");
+		return t.length >= sz && (t = t.replace(/(?<!^|\p{Script=Han}.?)(\p{Script=Hiragana})ー?/gu, "$1ー?")), (e.match(lz)?.length ?? 0) < 2 ? t : t.replace(lz, (e, n, r, i) => r ? `${n}(?:[わもがら]?${r.at(-1)})?` : i + e.length < t.length ? `${n}${cz}?` : n);
 	}(a)) + (i && !n ? "$" : ""), "gu");
 	return (e) => {
 		if (!e.isRun) return [];
-		let { folded: t, offsets: n } = gz(e.written);
+		let { folded: t, offsets: n } = hz(e.written);
 		return [...t.matchAll(o)].map(({ 0: t, index: r }) => [e.start + n[r], e.start + n[r + t.length]]);
 	};
 }
-function SB({ terms: e, joined: t }, n, r) {
+function xB({ terms: e, joined: t }, n, r) {
 	let i = e[0];
 	if (i.exact || !t && e.length > 1) return [];
-	let a = t ?? hB(i.written);
-	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(hB(e)));
+	let a = t ?? mB(i.written);
+	return (t ? [...r, ...n] : r).filter(({ written: e }) => [a, `${a}s`].includes(mB(e)));
 }
-var CB = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, wB = (e) => /^-[\p{L}\p{So}"@:]/u.test(e), TB = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
-function EB(e) {
+var SB = /(?<=\p{sc=Hebrew})"(?=\p{sc=Hebrew}(?:ים|ות|ית)?(?!\p{sc=Hebrew}))/gu, CB = (e) => /^-[\p{L}\p{So}"@:]/u.test(e), wB = (e, t, n) => e === "AND" && t > 0 && t < n.length - 1;
+function TB(e) {
 	return e.map((e) => e.split("\"").flatMap((e, t) => {
-		let n = [], r = _B(e);
+		let n = [], r = gB(e);
 		for (let [i, a] of r.entries()) {
 			let o = {
 				...a,
 				exact: t % 2 == 1,
 				prefix: e[a.end] === "*",
-				substitutes: rB(a.written, e.slice(a.end))
+				substitutes: nB(a.written, e.slice(a.end))
 			}, s = r[i - 1];
-			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : yB(a, s) || n.push([o]);
+			s && (o.exact || !s.isRun && !o.isRun && /^[^\s,;、。]+$/.test(e.slice(s.end, o.start))) ? n.at(-1).push(o) : vB(a, s) || n.push([o]);
 		}
-		let i = vB(e, r);
+		let i = _B(e, r);
 		return n.map((e) => ({
 			terms: e,
 			joined: i.find(({ start: t, end: n }) => t === e[0].start && n === e.at(-1).end)?.written
@@ -16303,8 +16308,8 @@ function EB(e) {
 	}).map((e) => ({
 		...e,
 		findMatches: function(e) {
-			let t = e.map((t, n) => t.isRun ? xB(t, n > 0, n < e.length - 1) : function(e) {
-				let t = [hB(e.written), ...e.exact ? [] : e.substitutes].map((t) => bB(t, e));
+			let t = e.map((t, n) => t.isRun ? bB(t, n > 0, n < e.length - 1) : function(e) {
+				let t = [mB(e.written), ...e.exact ? [] : e.substitutes].map((t) => yB(t, e));
 				return ({ written: e, start: n, end: r, isRun: i }) => !i && t.some((t) => t(e)) ? [[n, r]] : [];
 			}(t));
 			return (n, r) => r.slice(e.length - 1).flatMap((e, i) => {
@@ -16319,25 +16324,25 @@ function EB(e) {
 		}(e.terms)
 	}))).filter(({ length: e }) => e > 0);
 }
-function eV(e) {
+function EB(e) {
 	let t = function(e) {
-		return mB(e).replace(/[“”„]/g, "\"").replace(CB, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
-	}(e).filter((e, t, n) => !TB(e, t, n)), n = EB(t.filter(wB)), r = EB(function(e) {
+		return pB(e).replace(/[“”„]/g, "\"").replace(SB, "״").match(/(?:"[^"]*"?|[^\s"])+/g) ?? [];
+	}(e).filter((e, t, n) => !wB(e, t, n)), n = TB(t.filter(CB)), r = TB(function(e) {
 		let t = [[]];
 		for (let [n, r] of e.entries()) r === "OR" && t.at(-1).length > 0 && n < e.length - 1 ? t.push([]) : t.at(-1).push(r);
 		return t.map((e) => e.join(" "));
-	}(t.filter((e) => !wB(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
+	}(t.filter((e) => !CB(e)))), i = r.length === 0 && (n.length > 0 || t.join() === "*");
 	return (e) => {
-		let t = mB(e), a = _B(t), o = vB(t, a), s = (e) => {
-			let n = e.map((e) => e.findMatches(t, a).concat(SB(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
+		let t = pB(e), a = gB(t), o = _B(t, a), s = (e) => {
+			let n = e.map((e) => e.findMatches(t, a).concat(xB(e, a, o).map(({ start: e, end: n }) => t.slice(e, n))));
 			return n.every((e) => e.length > 0) ? n.flat() : [];
 		}, c = [...new Set(r.flatMap(s))];
 		return (i || c.length > 0) && n.flatMap(s).length === 0 ? c : null;
 	};
 }
 // src/lib/messaging/threadloading.ts
-var tV = 20;
-async function nV(e) {
+var eV = 20;
+async function tV(e) {
 	let t = e.flatMap((e) => e.listLoaded().filter(({ replies: e }) => e > 0).map((t) => ({
 		space: e,
 		message: t
@@ -16345,31 +16350,31 @@ async function nV(e) {
 	t.sort((e, t) => t.message.created.getTime() - e.message.created.getTime());
 	let n = [];
 	for (let { space: e, message: r } of t) {
-		if (n.length === tV) break;
+		if (n.length === eV) break;
 		let t = e.timeline(r.sequence);
 		t.loaded || n.push(t.loadOlder());
 	}
 	await Promise.allSettled(n);
 }
 // src/lib/messaging/search.ts
-var rV = 1024, iV = 50;
-async function aV(e, t, n) {
+var nV = 1024, rV = 50;
+async function iV(e, t, n) {
 	let { text: r, limit: i = 20 } = n;
-	if (new TextEncoder().encode(r).length > rV) throw new l("too_large", `a query has at most ${rV} bytes`);
-	if (!Number.isInteger(i) || i < 1 || i > iV) throw new l("bad_request", `limit must be 1 to ${iV}`);
+	if (new TextEncoder().encode(r).length > nV) throw new l("too_large", `a query has at most ${nV} bytes`);
+	if (!Number.isInteger(i) || i < 1 || i > rV) throw new l("bad_request", `limit must be 1 to ${rV}`);
 	if (n.before && Number.isNaN(new Date(n.before).getTime())) throw new l("bad_request", "before is not a valid time");
-	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return cV(t, n, i);
+	if (t.some(({ id: e, info: t }) => e === n.space && t.host)) return sV(t, n, i);
 	try {
-		if ((await e.list()).includes("search")) return await oV(e, t, {
+		if ((await e.list()).includes("search")) return await aV(e, t, {
 			...n,
 			limit: i
 		});
 	} catch (e) {
 		if (!Z(e, "no_consent")) throw e;
 	}
-	return cV(t, n, i);
+	return sV(t, n, i);
 }
-async function oV(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
+async function aV(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, limit: s, aliases: c }) {
 	let l = await e.call("search", "query", {
 		text: n,
 		space: r,
@@ -16394,14 +16399,14 @@ async function oV(e, t, { text: n, space: r, sender: i, mailFrom: a, before: o, 
 		...l.indexing && { indexing: !0 }
 	};
 }
-function sV({ sender: e, mailFrom: t }) {
+function oV({ sender: e, mailFrom: t }) {
 	if (!t) return (t) => !e || t.sender === e;
-	let n = eV(t);
+	let n = EB(t);
 	return ({ sender: t, webhook: r }) => t === e || r?.mail === !0 && n(r.username ?? "") !== null;
 }
-async function cV(e, t, n) {
-	let r = t.before ? new Date(t.before).getTime() : 1e400, i = eV(t.text), a = sV(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
-	await nV(s);
+async function sV(e, t, n) {
+	let r = t.before ? new Date(t.before).getTime() : 1e400, i = EB(t.text), a = oV(t), o = [], s = e.filter(({ id: e }) => !t.space || e === t.space);
+	await tV(s);
 	for (let e of s) for (let n of e.listLoaded()) {
 		let { content: s, created: c, webhook: l } = n;
 		if (!s || c.getTime() >= r || !a(n)) continue;
@@ -16428,10 +16433,10 @@ async function cV(e, t, n) {
 	};
 }
 // src/lib/messaging/servicechannel.ts
-var lV = 429e5, uV = {
+var cV = 429e5, lV = {
 	assistant: "summarizer",
 	caldav: "caldav"
-}, dV = class {
+}, uV = class {
 	services;
 	scope;
 	channels = /* @__PURE__ */ new Map();
@@ -16446,7 +16451,7 @@ var lV = 429e5, uV = {
 		return Q(() => r().catch((e) => Z(e, "stale_channel") ? r() : Promise.reject(e)));
 	}
 	async attempt(e, t, n) {
-		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = uV[e], s = this.channels.get(o) ?? this.createChannel(o);
+		let { transport: r, backend: { keyring: i, account: a } } = this.services, o = lV[e], s = this.channels.get(o) ?? this.createChannel(o);
 		this.channels.set(o, s);
 		let c = () => {
 			this.channels.get(o) === s && this.channels.delete(o);
@@ -16455,7 +16460,7 @@ var lV = 429e5, uV = {
 		});
 		try {
 			let o = Date.now() - p;
-			if (o < 0 || o > lV) throw new l("stale_channel");
+			if (o < 0 || o > cV) throw new l("stale_channel");
 			let s = r7(), c = {
 				scope: this.scope,
 				resource: d,
@@ -16500,7 +16505,7 @@ var lV = 429e5, uV = {
 	}
 }, 
 // src/lib/messaging/socket.ts
-fV = "/events", pV = 4001, mV = 2e4, hV = 2500, gV = 3e4, _V = class {
+dV = "/events", fV = 4001, pV = 2e4, mV = 2500, hV = 3e4, gV = class {
 	url;
 	transport;
 	listener;
@@ -16515,7 +16520,7 @@ fV = "/events", pV = 4001, mV = 2e4, hV = 2500, gV = 3e4, _V = class {
 	failedProbes = 0;
 	lifetime;
 	constructor(e, t, n) {
-		this.url = e.replace(/^http/, "ws") + fF + fV, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
+		this.url = e.replace(/^http/, "ws") + dF + dV, this.transport = t, this.listener = n, t.onOverdue = () => this.checkConnection();
 	}
 	get connected() {
 		return this.ready;
@@ -16524,11 +16529,11 @@ fV = "/events", pV = 4001, mV = 2e4, hV = 2500, gV = 3e4, _V = class {
 		this.close();
 		let e = new WebSocket(this.url, "sotto.messaging.v1");
 		this.socket = e, this.lifetime = new AbortController(), b2(() => this.checkConnection(), this.lifetime.signal), e.onopen = () => void this.authenticate(null), e.onclose = (e) => {
-			e.code === pV && this.ready && this.transport.authorize("GET", fV, {
+			e.code === fV && this.ready && this.transport.authorize("GET", dV, {
 				authorization: this.authorization,
 				nonce: ""
 			}).catch(() => void 0), this.reconnectLater();
-		}, e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(mV, () => this.reconnectLater());
+		}, e.onmessage = ({ data: e }) => this.handleEvent(JSON.parse(e)), this.schedule(pV, () => this.reconnectLater());
 	}
 	send(e) {
 		this.ready && this.socket?.send(JSON.stringify(e));
@@ -16544,7 +16549,7 @@ fV = "/events", pV = 4001, mV = 2e4, hV = 2500, gV = 3e4, _V = class {
 	checkConnection() {
 		this.ready && !this.probeTimer && (this.probeTimer = setTimeout(() => {
 			this.failedProbes++, this.reconnectLater();
-		}, Math.min(hV * 2 ** this.failedProbes, mV)), this.authenticate(null));
+		}, Math.min(mV * 2 ** this.failedProbes, pV)), this.authenticate(null));
 	}
 	cancelProbe() {
 		clearTimeout(this.probeTimer), this.probeTimer = void 0;
@@ -16553,12 +16558,12 @@ fV = "/events", pV = 4001, mV = 2e4, hV = 2500, gV = 3e4, _V = class {
 		clearTimeout(this.timer), this.timer = setTimeout(t, e);
 	}
 	reconnectLater() {
-		this.close(), this.schedule(sI(this.failures++), () => this.connect()), this.listener.disconnected();
+		this.close(), this.schedule(oI(this.failures++), () => this.connect()), this.listener.disconnected();
 	}
 	async authenticate(e) {
 		let { socket: t } = this;
-		this.schedule(mV, () => this.reconnectLater()), this.askedAt = Date.now();
-		let n = await this.transport.authorize("GET", fV, e).catch(() => null);
+		this.schedule(pV, () => this.reconnectLater()), this.askedAt = Date.now();
+		let n = await this.transport.authorize("GET", dV, e).catch(() => null);
 		if (t === this.socket) {
 			if (!n) return this.reconnectLater();
 			this.authorization = n.authorization, t?.send(JSON.stringify({
@@ -16569,12 +16574,12 @@ fV = "/events", pV = 4001, mV = 2e4, hV = 2500, gV = 3e4, _V = class {
 		}
 	}
 	handleEvent(e) {
-		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(sI(this.failures++), () => void this.authenticate({
+		if (this.cancelProbe(), e.type === "refused") return e.error.code !== "unauthorized" && e.error.code !== "use_dpop_nonce" ? this.reconnectLater() : this.schedule(oI(this.failures++), () => void this.authenticate({
 			authorization: this.authorization,
 			nonce: e.nonce ?? ""
 		}));
 		if (e.type !== "ready") return this.listener.received(e);
-		if (this.failures = 0, Date.now() - this.askedAt < hV / 2 && (this.failedProbes = 0), this.schedule(gV, () => void this.authenticate(null)), !this.ready) {
+		if (this.failures = 0, Date.now() - this.askedAt < mV / 2 && (this.failedProbes = 0), this.schedule(hV, () => void this.authenticate(null)), !this.ready) {
 			this.ready = !0;
 			for (let e of this.standing.values()) this.send(e);
 			this.listener.connected();
@@ -16582,8 +16587,8 @@ fV = "/events", pV = 4001, mV = 2e4, hV = 2500, gV = 3e4, _V = class {
 	}
 }, 
 // src/lib/messaging/fallback.ts
-vV = 2e3;
-function yV({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
+_V = 2e3;
+function vV({ floor: e, expired: t, messages: n }, { thread: r, before: i, after: a, limit: o }) {
 	let s = n.filter((e) => e.thread === r && e.sequence > a && (!i || e.sequence < i)), c = e <= Math.max(r && t, r, a);
 	return a ? c ? {
 		messages: s.slice(0, o),
@@ -16593,7 +16598,7 @@ function yV({ floor: e, expired: t, messages: n }, { thread: r, before: i, after
 		more: !c || s.length > o
 	} : void 0;
 }
-var bV = class {
+var yV = class {
 	isRestored = !1;
 	hasFetched = !1;
 	generation = 0;
@@ -16606,7 +16611,7 @@ var bV = class {
 	}
 	async load(e, t) {
 		return this.source ? (this.isRestored || !this.source.isConnected ? await this.readPage(t) : void 0) || (this.hasFetched = !0, new Promise((n, r) => {
-			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), vV);
+			let i = setTimeout(() => void this.readPage(t).then((e) => e && n(e)), _V);
 			e().then(n, r).finally(() => clearTimeout(i));
 		})) : e();
 	}
@@ -16631,32 +16636,32 @@ var bV = class {
 	}
 }, 
 // src/lib/messaging/chunks.ts
-xV = 6e5;
-async function SV({ signal: e, waiting: t }, n) {
+bV = 6e5;
+async function xV({ signal: e, waiting: t }, n) {
 	for (let r = 0; !e.aborted; r++) try {
-		let r = await n(hE([e, AbortSignal.timeout(xV)]));
+		let r = await n(hE([e, AbortSignal.timeout(bV)]));
 		return t?.(!1), r;
 	} catch (n) {
 		if (e.aborted) break;
-		if (!oI(n)) throw n;
-		t?.(!0), await new Promise((e) => setTimeout(e, sI(r)));
+		if (!aI(n)) throw n;
+		t?.(!0), await new Promise((e) => setTimeout(e, oI(r)));
 	}
 	throw new l("cancelled");
 }
-var CV = class {
+var SV = class {
 	transport;
 	path;
 	constructor(e, t) {
 		this.transport = e, this.path = `/spaces/${t}/files`;
 	}
 	async store(e, t, n, r) {
-		let i = `${this.path}/${e.id}`, { received: a } = await SV(n, () => this.transport.attempt("PUT", i, { size: e.size }));
+		let i = `${this.path}/${e.id}`, { received: a } = await xV(n, () => this.transport.attempt("PUT", i, { size: e.size }));
 		for (let o = a;; o++) {
-			if (r?.(Math.min(e.size, o * bI)), o >= CI(e.size)) return;
-			let a = await t.slice(o * bI, (o + 1) * bI).arrayBuffer().catch((e) => {
+			if (r?.(Math.min(e.size, o * yI)), o >= SI(e.size)) return;
+			let a = await t.slice(o * yI, (o + 1) * yI).arrayBuffer().catch((e) => {
 				throw new l("file_unreadable", String(e));
-			}), s = await aL(e, o, a);
-			await SV(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
+			}), s = await iL(e, o, a);
+			await xV(n, (e) => this.transport.fetch("PUT", `${i}/chunks/${o}`, {
 				body: s,
 				signal: e,
 				headers: { "content-type": "application/octet-stream" }
@@ -16664,29 +16669,29 @@ var CV = class {
 		}
 	}
 	async fetch(e, t, n) {
-		let r = await SV(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
+		let r = await xV(n, async (n) => (await this.transport.fetch("GET", `${this.path}/${e.id}/chunks/${t}`, { signal: n })).arrayBuffer().catch((e) => {
 			throw new l("network", String(e));
 		}));
-		return oL(e, t, new Uint8Array(r));
+		return aL(e, t, new Uint8Array(r));
 	}
 	async discard(e) {
 		await this.transport.call("DELETE", `${this.path}/${e.id}`).catch(() => {});
 	}
 }, 
 // src/lib/messaging/preview.ts
-wV = "image/jpeg", TV = 640, EV = .8, eH = 50 << 20;
-async function tH(e) {
-	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > eH) return null;
+CV = "image/jpeg", wV = 640, TV = .8, EV = 50 << 20;
+async function eH(e) {
+	if (!/^image\/(jpeg|png|gif|webp|avif|bmp|heic)$/.test(e.type) || e.size > EV) return null;
 	let t;
 	try {
 		t = await createImageBitmap(e);
-		let n = Math.min(1, TV / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
+		let n = Math.min(1, wV / Math.max(t.width, t.height)), [r, i] = [Math.max(1, Math.round(t.width * n)), Math.max(1, Math.round(t.height * n))], a = new OffscreenCanvas(r, i), o = a.getContext("2d");
 		return o.fillStyle = "#fff", o.fillRect(0, 0, r, i), o.imageSmoothingQuality = "high", o.drawImage(t, 0, 0, r, i), {
 			width: r,
 			height: i,
 			image: await a.convertToBlob({
-				type: wV,
-				quality: EV
+				type: CV,
+				quality: TV
 			})
 		};
 	} catch {
@@ -16695,7 +16700,7 @@ async function tH(e) {
 		t?.close();
 	}
 }
-function nH(e) {
+function tH(e) {
 	let t = new DataView(e.buffer, e.byteOffset, e.byteLength);
 	if (e.length < 2 || t.getUint16(0) !== 65496) return null;
 	for (let n = 2; n + 9 <= e.length; n += 2 + t.getUint16(n + 2)) {
@@ -16714,7 +16719,7 @@ function nH(e) {
 	return null;
 }
 // src/lib/messaging/documentpreview.ts
-var rH = 3, iH = 20, aH = class extends EventTarget {
+var nH = 3, rH = 20, iH = class extends EventTarget {
 	transport;
 	space;
 	cache = /* @__PURE__ */ new Map();
@@ -16727,27 +16732,27 @@ var rH = 3, iH = 20, aH = class extends EventTarget {
 	async fetchPages(e) {
 		let t = this.cache.get(e.id);
 		if (t) return t;
-		let n = await pL(await crypto.subtle.importKey("raw", T(e.key), "HKDF", !1, ["deriveKey"])), r = [];
-		for (let t = 1; r.length < Math.min(t, rH);) {
+		let n = await fL(await crypto.subtle.importKey("raw", T(e.key), "HKDF", !1, ["deriveKey"])), r = [];
+		for (let t = 1; r.length < Math.min(t, nH);) {
 			let { data: i } = await this.transport.call("GET", `/spaces/${this.space}/files/${e.id}/previews/${r.length}`);
 			if (!i) return [];
-			let a = await vL(n, {
+			let a = await _L(n, {
 				purpose: "preview",
 				resource: "",
 				key: "",
 				sender: "",
 				message: e.id,
 				thread: r.length
-			}, i), o = T(typeof a?.image == "string" ? a.image : ""), s = nH(o);
+			}, i), o = T(typeof a?.image == "string" ? a.image : ""), s = tH(o);
 			if (!s || Math.max(s.width, s.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-			r.push(new Blob([o], { type: wV })), t = Number(a?.pages);
+			r.push(new Blob([o], { type: CV })), t = Number(a?.pages);
 		}
 		let [i] = this.cache.set(e.id, r).keys();
-		return i && this.cache.size > iH && this.cache.delete(i), r;
+		return i && this.cache.size > rH && this.cache.delete(i), r;
 	}
 }, 
 // src/lib/messaging/upload.ts
-oH = class {
+aH = class {
 	name;
 	size;
 	host;
@@ -16762,7 +16767,7 @@ oH = class {
 	preview = null;
 	result;
 	constructor(e, t) {
-		this.host = e, this.source = t, this.name = EI(t.name), this.size = t.size, this.result = this.start();
+		this.host = e, this.source = t, this.name = TI(t.name), this.size = t.size, this.result = this.start();
 	}
 	get state() {
 		return this.status.state;
@@ -16802,10 +16807,10 @@ oH = class {
 	}
 	async run(e) {
 		let { name: t, source: { type: n } } = this;
-		if (this.size > yI) throw new l("file_too_large", `a file has at most ${yI} bytes`);
-		let r = await this.storeFile(e), i = await tH(this.source);
+		if (this.size > vI) throw new l("file_too_large", `a file has at most ${vI} bytes`);
+		let r = await this.storeFile(e), i = await eH(this.source);
 		return i && i.image.size <= 524288 && (this.preview && await this.host.chunks.discard(this.preview), this.preview = {
-			...wI(i.image.size),
+			...CI(i.image.size),
 			width: i.width,
 			height: i.height
 		}, await this.host.chunks.store(this.preview, i.image, e), this.host.cachePreview(this.preview.id, i.image)), {
@@ -16823,15 +16828,15 @@ oH = class {
 			if (!Z(e, "upload_missing")) throw e;
 			r.remove(this.file);
 		}
-		return this.file = wI(this.size), await r.add(this.file, t), i(this.file);
+		return this.file = CI(this.size), await r.add(this.file, t), i(this.file);
 	}
 }, 
 // src/lib/messaging/uploadlog.ts
-sH = "sotto.upload ", cH = 1728e5, lH = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
+oH = "sotto.upload ", sH = 1728e5, cH = ({ name: e, size: t, lastModified: n }) => JSON.stringify([
 	e,
 	t,
 	n
-]), uH = class {
+]), lH = class {
 	backend;
 	writer;
 	resource;
@@ -16842,15 +16847,15 @@ sH = "sotto.upload ", cH = 1728e5, lH = ({ name: e, size: t, lastModified: n }) 
 	async take(e) {
 		let { resource: t, backend: { keyring: n, account: r } } = this;
 		try {
-			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(sH))) {
+			for (let i of Object.keys(localStorage).filter((e) => e.startsWith(oH))) {
 				let a = JSON.parse(localStorage.getItem(i) ?? "{}");
-				if (!(Date.now() - a.created < cH)) localStorage.removeItem(i);
+				if (!(Date.now() - a.created < sH)) localStorage.removeItem(i);
 				else if (a.resource === t) {
 					let i = await n.open({
 						purpose: "upload",
 						resource: t,
 						sender: r
-					}, a.sealed), o = i?.source === lH(e) ? nL(i) : null;
+					}, a.sealed), o = i?.source === cH(e) ? tL(i) : null;
 					if (!o || this.active.has(o.id)) continue;
 					return this.active.add(o.id), o;
 				}
@@ -16864,9 +16869,9 @@ sH = "sotto.upload ", cH = 1728e5, lH = ({ name: e, size: t, lastModified: n }) 
 			try {
 				let n = await this.writer.prepare({ purpose: "upload" }, {
 					...e,
-					source: lH(t)
+					source: cH(t)
 				}, async (e) => e)();
-				this.active.has(e.id) && localStorage.setItem(sH + e.id, JSON.stringify({
+				this.active.has(e.id) && localStorage.setItem(oH + e.id, JSON.stringify({
 					created: Date.now(),
 					resource: this.resource,
 					sealed: n
@@ -16877,31 +16882,31 @@ sH = "sotto.upload ", cH = 1728e5, lH = ({ name: e, size: t, lastModified: n }) 
 	remove({ id: e }) {
 		this.active.delete(e);
 		try {
-			localStorage.removeItem(sH + e);
+			localStorage.removeItem(oH + e);
 		} catch {}
 	}
 }, 
 // src/lib/messaging/files.ts
-dH = 50, fH = 3e5, pH = class {
+uH = 50, dH = 3e5, fH = class {
 	documents;
 	host;
 	previews = /* @__PURE__ */ new Map();
 	constructor({ backend: e, transport: t, changed: n }, r, i) {
-		this.documents = new aH(t, r.id), this.host = {
+		this.documents = new iH(t, r.id), this.host = {
 			changed: n,
-			chunks: new CV(t, r.id),
-			log: new uH(e, i, vF(r)),
+			chunks: new SV(t, r.id),
+			log: new lH(e, i, _F(r)),
 			cachePreview: (e, t) => this.cachePreview(e, t)
 		};
 	}
 	upload(e) {
-		return new oH(this.host, e);
+		return new aH(this.host, e);
 	}
 	open(e) {
 		let t = new AbortController(), n = 0;
 		return new ReadableStream({
 			pull: async (r) => {
-				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === CI(e.size) && r.close();
+				r.enqueue(await this.host.chunks.fetch(e, n, t)), ++n === SI(e.size) && r.close();
 			},
 			cancel: () => t.abort()
 		}, { highWaterMark: 0 });
@@ -16909,9 +16914,9 @@ dH = 50, fH = 3e5, pH = class {
 	async fetchPreview(e) {
 		let t = this.previews.get(e.id);
 		if (t) return t;
-		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(fH) }), r = nH(n);
+		let n = await this.host.chunks.fetch(e, 0, { signal: AbortSignal.timeout(dH) }), r = tH(n);
 		if (!r || Math.max(r.width, r.height) > 1024) throw new l("file_damaged", "the preview is not a small JPEG image");
-		let i = new Blob([n], { type: wV });
+		let i = new Blob([n], { type: CV });
 		return this.cachePreview(e.id, i), i;
 	}
 	fetchDocumentPreview(e) {
@@ -16925,11 +16930,11 @@ dH = 50, fH = 3e5, pH = class {
 	}
 	cachePreview(e, t) {
 		let [n] = this.previews.set(e, t).keys();
-		n && this.previews.size > dH && this.previews.delete(n);
+		n && this.previews.size > uH && this.previews.delete(n);
 	}
 }, 
 // src/lib/messaging/changelog.ts
-mH = 64, hH = 1e6, gH = 6e4, _H = 16, vH = ({ kind: e }) => e === "joined" || e === "left", yH = class e {
+pH = 64, mH = 1e6, hH = 6e4, gH = 16, _H = ({ kind: e }) => e === "joined" || e === "left", vH = class e {
 	kms;
 	resource;
 	byAccount = /* @__PURE__ */ new Map();
@@ -16965,7 +16970,7 @@ mH = 64, hH = 1e6, gH = 6e4, _H = 16, vH = ({ kind: e }) => e === "joined" || e 
 					let t = this.byAccount.get(e.authId) ?? [];
 					this.byAccount.set(e.authId, t), t.push(e), this.suspensions.delete(e.authId), e.suspendedUri && this.suspensions.add(e.authId), this.subjects.push(e.authId);
 				}
-				e = n.length === mH && t < hH;
+				e = n.length === pH && t < mH;
 			}
 		}
 	}
@@ -16981,11 +16986,11 @@ mH = 64, hH = 1e6, gH = 6e4, _H = 16, vH = ({ kind: e }) => e === "joined" || e 
 		return this.byAccount.get(e)?.findLast(({ removed: t, actorId: n }) => !t && n && n !== e)?.actorId ?? "";
 	}
 	async attributeNotices(e, t = !1) {
-		let n = e.filter(vH);
+		let n = e.filter(_H);
 		if (n.length === 0) return e;
 		let r = t ? await this.fetchLatest([...new Set(n.flatMap(({ accounts: e }) => e))]) : null;
 		return r || await this.refresh(), e.map((e) => {
-			if (!vH(e)) return e;
+			if (!_H(e)) return e;
 			let t = new Map(e.accounts.map((t) => [t, this.findActor(t, e, r ?? this.byAccount)])), [n = e.sender, i] = new Set(t.values());
 			return {
 				...e,
@@ -16996,8 +17001,8 @@ mH = 64, hH = 1e6, gH = 6e4, _H = 16, vH = ({ kind: e }) => e === "joined" || e 
 	}
 	async fetchLatest(e) {
 		let t = /* @__PURE__ */ new Map();
-		for (let n = 0; n < e.length; n += _H) {
-			let r = e.slice(n, n + _H), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
+		for (let n = 0; n < e.length; n += gH) {
+			let r = e.slice(n, n + gH), i = await Q(async () => this.kms.queryMembers?.(this.resource, { authIds: r })).catch((e) => {
 				if (!Z(e, "bad_request") && !Z(e, "forbidden")) throw e;
 			});
 			if (!i) return null;
@@ -17013,18 +17018,18 @@ mH = 64, hH = 1e6, gH = 6e4, _H = 16, vH = ({ kind: e }) => e === "joined" || e 
 	}
 	findActor(e, { kind: t, created: n, sender: r }, i) {
 		if (e === r && t === "left") return r;
-		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= gH);
+		let a = i.get(e) ?? [], o = ({ date: e }) => Date.parse(e) - n.getTime(), s = a.findLastIndex((e) => o(e) <= 0), c = a.slice(Math.max(s, 0), s + 2).findLast((e) => !!e.removed == (t === "left") && o(e) <= hH);
 		return c ? c.actorId ?? e : r.startsWith("unknown@") ? e : r;
 	}
 }, 
 // src/lib/messaging/disputes.ts
-bH = {
+yH = {
 	added: [],
 	removed: []
-}, xH = 2592e6, SH = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < xH;
-async function CH(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
-	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = SH(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
-	if (s.length + c.length === 0) return bH;
+}, bH = 2592e6, xH = ({ restoreDate: e, confirmedBy: t }) => !t && Date.now() - Date.parse(e) < bH;
+async function SH(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
+	let a = new Set(t.members.map(({ account: e }) => e)), o = new Set(n), s = xH(e) ? [...a].filter((e) => !o.has(e)) : [], c = n.filter((e) => !a.has(e) && !t.departed?.includes(e));
+	if (s.length + c.length === 0) return yH;
 	let { changed: l } = await i(), u = (t) => {
 		let n = Date.parse(l[t] ?? "");
 		return n > r.findLastChange(t) && n < Date.parse(e.restoreDate);
@@ -17034,13 +17039,13 @@ async function CH(e, { routed: t, authorized: n, changes: r, fetchTimes: i }) {
 		removed: c.filter((e) => u(e) || !(a.has(r.findAdder(e)) || r.isLeaver(e)))
 	};
 }
-var wH = 4;
-async function TH(e) {
+var CH = 4;
+async function wH(e) {
 	let t = e.map(({ account: e, moderator: t }) => `${e} ${t ? "moderator" : "participant"}
 `).sort(), n = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(t.join(""))), 0, 16);
 	return Array.from(n, (e) => e.toString(16).padStart(2, "0")).join("");
 }
-async function EH(e, t, n, r = !1) {
+async function TH(e, t, n, r = !1) {
 	if (t.length > Math.max(200, e.length)) return null;
 	let i = [], a;
 	for (let e = 0; e === 0 || e < t.length; e += 200) {
@@ -17056,21 +17061,21 @@ async function EH(e, t, n, r = !1) {
 		moderator: e.role === "moderator",
 		addedBy: e.addedBy ?? ""
 	}))];
-	if (await TH(c) === a) return {
+	if (await wH(c) === a) return {
 		members: c,
 		digest: a
 	};
-	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + wH) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
+	let l = await n.queryResource({ count: Math.min(200, c.filter(({ moderator: e }) => e).length + CH) }), u = new Set(l.authorizations.filter(({ role: e }) => e === "moderator").map((e) => n.accountOf(e)));
 	return c = c.map((e) => ({
 		...e,
 		moderator: u.has(e.account)
-	})), await TH(c) === a ? {
+	})), await wH(c) === a ? {
 		members: c,
 		digest: a
 	} : null;
 }
 // src/lib/messaging/access.ts
-var eU = class {
+var EH = class {
 	current = null;
 	recovery;
 	isRefused = !1;
@@ -17105,11 +17110,11 @@ var eU = class {
 	}
 }, 
 // src/lib/messaging/writer.ts
-tU = 1e4;
-function nU({ authId: e }, t) {
+eU = 1e4;
+function tU({ authId: e }, t) {
 	return e.includes("@") ? e : `${e}@${t.domain}`;
 }
-var rU = class {
+var nU = class {
 	access;
 	services;
 	space;
@@ -17117,7 +17122,7 @@ var rU = class {
 	current = null;
 	marked = !1;
 	constructor(e, t, n) {
-		this.repairMembers = n, this.services = e, this.space = t, this.access = new eU(e, vF(t));
+		this.repairMembers = n, this.services = e, this.space = t, this.access = new EH(e, _F(t));
 	}
 	prepare(e, t, n) {
 		let { keyring: r, account: i } = this.services.backend, a;
@@ -17125,7 +17130,7 @@ var rU = class {
 			let { uri: o, epoch: s } = await this.fetchSendingKey();
 			a?.key !== o && (a = await r.seal({
 				...e,
-				resource: vF(this.space),
+				resource: _F(this.space),
 				key: o,
 				sender: i
 			}, t));
@@ -17137,21 +17142,21 @@ var rU = class {
 		};
 	}
 	async markDirect() {
-		this.space.peer && !this.marked && (await ez(this.services.backend, vF(this.space), "direct"), this.marked = !0);
+		this.space.peer && !this.marked && (await ER(this.services.backend, _F(this.space), "direct"), this.marked = !0);
 	}
 	forgetKey() {
 		this.current = null;
 	}
 	async fetchSendingKey() {
 		let e = Date.now();
-		if (this.current && Math.abs(e - this.current.fetchedAt) < tU) return this.current;
+		if (this.current && Math.abs(e - this.current.fetchedAt) < eU) return this.current;
 		let { space: t, services: { transport: n, backend: r } } = this;
-		if (t.peer && ![t.peer, r.account].map(_F).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
-		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === _F(r.account);
+		if (t.peer && ![t.peer, r.account].map(gF).includes(t.domain)) throw new l("foreign_member", "the KMS of a third organization holds the keys of this direct space");
+		let { epoch: i, members: a } = await n.attempt("GET", `/spaces/${t.id}`), o = () => t.peer ? this.access.fetchResource() : this.access.queryResource(), s = await o(), c = t.domain === gF(r.account);
 		!t.peer && c && (s.memberCount ?? 0) > a && (await this.repairMembers(), s = await o());
 		let { authorizations: u, currentKeyUri: d = "" } = s;
-		if (t.peer && u.some((e) => ![t.peer, r.account].includes(nU(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
-		if (s.services?.includes("xmpp") && !dI(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
+		if (t.peer && u.some((e) => ![t.peer, r.account].includes(tU(e, t)))) throw new l("foreign_member", "a third account has access to this direct space");
+		if (s.services?.includes("xmpp") && !uI(t.peer ?? "")) throw new l("foreign_member", "the appliance conceals that this space has an XMPP contact");
 		return await this.markDirect(), this.current = {
 			uri: d,
 			epoch: i,
@@ -17160,7 +17165,7 @@ var rU = class {
 	}
 }, 
 // src/lib/messaging/memberpages.ts
-iU = 200, aU = class {
+rU = 200, iU = class {
 	recent = [];
 	summary = null;
 	revision = 0;
@@ -17180,23 +17185,23 @@ iU = 200, aU = class {
 	async listAccounts(e) {
 		let t = [];
 		if (!e && !this.summary?.foreignCount) return t;
-		for (let n = 0;; n += iU) {
+		for (let n = 0;; n += rU) {
 			let { authorizations: r } = await Q(() => this.access.queryResource({
 				after: n,
-				count: iU
+				count: rU
 			}));
 			for (let n of r) {
-				let r = nU(n, this.space);
-				if (e || _F(r) !== this.domain) t.push(r);
+				let r = tU(n, this.space);
+				if (e || gF(r) !== this.domain) t.push(r);
 				else if (n.role !== "moderator") return t;
 			}
-			if (r.length < iU) return t;
+			if (r.length < rU) return t;
 		}
 	}
 	async select(e) {
 		if (e.authIds?.length === 0) return [];
 		let { authorizations: t } = await Q(() => this.access.queryResource(e)), n = t.map((e) => ({
-			account: nU(e, this.space),
+			account: tU(e, this.space),
 			moderator: e.role === "moderator",
 			read: 0,
 			addedBy: e.addedBy ?? "",
@@ -17206,8 +17211,8 @@ iU = 200, aU = class {
 	}
 };
 // src/lib/messaging/roles.ts
-async function oU({ backend: e, transport: t }, n) {
-	let r = `/spaces/${n.id}/roles`, { epoch: i, challenge: a } = await t.attempt("GET", r), o = E(T(await e.kms.certifyRoles(vF(n), a)));
+async function aU({ backend: e, transport: t }, n) {
+	let r = `/spaces/${n.id}/roles`, { epoch: i, challenge: a } = await t.attempt("GET", r), o = E(T(await e.kms.certifyRoles(_F(n), a)));
 	return {
 		before: i,
 		after: (await t.attempt("PUT", r, {
@@ -17217,11 +17222,11 @@ async function oU({ backend: e, transport: t }, n) {
 	};
 }
 // src/lib/messaging/members.ts
-var sU = 50, cU = 1e3, lU = class {
+var oU = 50, sU = 1e3, cU = class {
 	changes;
 	pages;
 	restored = null;
-	disputes = bH;
+	disputes = yH;
 	services;
 	space;
 	writer;
@@ -17237,7 +17242,7 @@ var sU = 50, cU = 1e3, lU = class {
 	readState;
 	checkedRestore = null;
 	constructor(e, t, n, r) {
-		this.readState = r, this.pages = new aU(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new yH(e.backend.kms, vF(t)), this.path = `/spaces/${t.id}/members`;
+		this.readState = r, this.pages = new iU(t, n.access, e.changed), this.services = e, this.space = t, this.writer = n, this.changes = new vH(e.backend.kms, _F(t)), this.path = `/spaces/${t.id}/members`;
 	}
 	get current() {
 		return this.isPaged ? this.pages.recent : this.listed?.map((e) => ({
@@ -17259,14 +17264,14 @@ var sU = 50, cU = 1e3, lU = class {
 	}
 	get hasExternal() {
 		if (this.isPaged) return !!this.pages.summary?.foreignCount;
-		let e = _F(this.services.backend.account);
-		return this.listed?.some(({ account: t }) => _F(t) !== e) ?? !1;
+		let e = gF(this.services.backend.account);
+		return this.listed?.some(({ account: t }) => gF(t) !== e) ?? !1;
 	}
 	async list() {
 		let e = ++this.requests, t = await this.services.transport.call("GET", this.path), n = await this.confirmDepartures(t.departed ?? []), r = await this.completeDepartures(n), i = (await this.fetchAuthorizations()).toSorted((e, t) => Date.parse(e.createDate) - Date.parse(t.createDate));
 		this.changes.noteRestore(this.writer.access.recovery?.restoreDate), await this.changes.refresh();
 		let a = this.space.peer ? [] : this.changes.suspended, o = i.map((e) => ({
-			account: nU(e, this.space),
+			account: tU(e, this.space),
 			role: e.role
 		}));
 		this.adoptPositions(t);
@@ -17287,7 +17292,7 @@ var sU = 50, cU = 1e3, lU = class {
 		let t = /* @__PURE__ */ new Set();
 		for (let n = 0; n < e.length; n += 200) {
 			let { authorizations: r } = await this.writer.access.queryResource({ authIds: e.slice(n, n + 200) });
-			for (let e of r) t.add(nU(e, this.space));
+			for (let e of r) t.add(tU(e, this.space));
 		}
 		return e.filter((e) => !t.has(e));
 	}
@@ -17299,11 +17304,11 @@ var sU = 50, cU = 1e3, lU = class {
 		if (this.disputes.added.length + this.disputes.removed.length > 0) return void await this.list();
 		if (i !== "moderator" || this.isGuest || this.checkedRestore === o) return;
 		let s = await this.fetchSummary();
-		((t !== a || s.group !== n?.id || s.departed) && !this.listed || r && SH(r)) && await this.list(), this.checkedRestore = o;
+		((t !== a || s.group !== n?.id || s.departed) && !this.listed || r && xH(r)) && await this.list(), this.checkedRestore = o;
 	}
 	async settleDepartures() {
 		if (!this.isLarge) return void await this.list();
-		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => _F(e) !== this.space.domain));
+		let { epoch: e, departed: t } = await this.fetchSummary(), n = await this.completeDepartures((t ?? []).filter((e) => gF(e) !== this.space.domain));
 		n.length > 0 && await this.submitRepair({
 			epoch: e,
 			remove: n
@@ -17324,7 +17329,7 @@ var sU = 50, cU = 1e3, lU = class {
 		if (!t) throw new l("not_found", `${e} is not a member of the space`);
 		await Q(() => this.services.backend.kms.demoteModerator(t)).catch((e) => {
 			throw Z(e, "conflict") ? new l("last_moderator", "the space needs a moderator; appoint another one first") : e;
-		}), await Q(() => oU(this.services, this.space));
+		}), await Q(() => aU(this.services, this.space));
 	}
 	async remove(e) {
 		this.checkGroup();
@@ -17342,11 +17347,11 @@ var sU = 50, cU = 1e3, lU = class {
 		let [o, s] = [++this.requests, i.recovery?.restoreDate], c = await this.services.transport.call("GET", `${this.path}?summary=true${a ? "&digest=true" : ""}`);
 		if (!c.digest || c.departed) return !1;
 		await this.changes.refresh();
-		let { count: l, suspended: u } = this.changes, d = await EH(n, this.changes.listChanged(r), {
+		let { count: l, suspended: u } = this.changes, d = await TH(n, this.changes.listChanged(r), {
 			queryResource: (e) => Q(() => i.queryResource(e)),
-			accountOf: (e) => nU(e, this.space)
+			accountOf: (e) => tU(e, this.space)
 		}, a);
-		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, cU)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= sU) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
+		return o === this.requests ? i.recovery?.restoreDate !== s || (c.group ?? "") !== (i.current?.group?.id ?? "") ? !1 : (d && this.adoptList(d.members, this.space.peer ? [] : u, l), this.services.changed(), !d || d.digest !== c.digest && !this.isGuest && !this.space.peer ? t ? (await new Promise((e) => setTimeout(e, sU)), this.update(e, !1)) : !1 : ((c.readSum ?? 0) !== this.version.readSum && (e || n.length <= oU) && (this.adoptPositions(await this.services.transport.call("GET", this.path)), this.services.changed()), !0)) : !0;
 	}
 	adoptList(e, t, n) {
 		[this.listed, this.version.changes] = [e, n], this.absent = t.filter((t) => !e.some((e) => e.account === t));
@@ -17356,20 +17361,20 @@ var sU = 50, cU = 1e3, lU = class {
 		this.version.readSum = e.reduce((e, { read: t = 0 }) => e + t, 0);
 	}
 	get isGuest() {
-		return this.space.domain !== _F(this.services.backend.account);
+		return this.space.domain !== gF(this.services.backend.account);
 	}
 	get trustsRoles() {
 		let { recovery: e } = this.writer.access;
-		return this.disputes.added.length + this.disputes.removed.length === 0 && !(e && SH(e));
+		return this.disputes.added.length + this.disputes.removed.length === 0 && !(e && xH(e));
 	}
 	async repairRoles() {
-		return this.isGuest || !this.trustsRoles ? null : oU(this.services, this.space).catch(() => null);
+		return this.isGuest || !this.trustsRoles ? null : aU(this.services, this.space).catch(() => null);
 	}
 	checkHost() {
 		if (this.isGuest) throw new l("forbidden", `only accounts of ${this.space.domain} can change the members of this space`);
 	}
 	async confirmDepartures(e) {
-		let t = (e) => _F(e) === this.space.domain;
+		let t = (e) => gF(e) === this.space.domain;
 		return e.some(t) && await this.changes.refresh(), e.filter((e) => !t(e) || !this.space.peer && e !== this.services.backend.account && this.changes.isLeaver(e));
 	}
 	async completeDepartures(e) {
@@ -17385,7 +17390,7 @@ var sU = 50, cU = 1e3, lU = class {
 	}
 	async prepareChange(e) {
 		let t = await this.writer.access.queryResource({ authIds: e });
-		return t.fixed && await ez(this.services.backend, t.uri, "group"), t;
+		return t.fixed && await ER(this.services.backend, t.uri, "group"), t;
 	}
 	async repair({ epoch: e, members: t, departed: n, group: r = "" }, i, a) {
 		let o = this.writer.access.current?.group?.id ?? "";
@@ -17393,7 +17398,7 @@ var sU = 50, cU = 1e3, lU = class {
 			await this.services.transport.attempt("PUT", `/spaces/${this.space.id}/group`, { group: o }).catch(() => void 0);
 			return;
 		}
-		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await CH(l, {
+		let s = new Map(t.map((e) => [e.account, e.role])), c = new Set(i.map((e) => e.account)), { recovery: l } = this.writer.access, u = l ? await SH(l, {
 			routed: {
 				epoch: e,
 				members: t,
@@ -17402,22 +17407,22 @@ var sU = 50, cU = 1e3, lU = class {
 			authorized: [...c],
 			changes: this.changes,
 			fetchTimes: () => this.services.transport.call("GET", `${this.path}/times`)
-		}).catch(() => null) : bH;
+		}).catch(() => null) : yH;
 		if (!u) return;
 		u !== this.disputes && this.services.changed(), this.disputes = u;
-		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e, role: t }) => s.has(e) ? this.trustsRoles && t === "moderator" && s.get(e) !== t : !d.includes(e)), m = (e) => e.filter(({ role: e }) => e === "moderator").map(({ account: e }) => e).sort().join(), h = m(i) === m(t) ? null : await this.repairRoles();
+		let d = [...n ?? [], ...u.removed], f = [...s.keys()].filter((e) => !c.has(e) && !u.added.includes(e)).concat(a), p = i.filter(({ account: e }) => !s.has(e) && !d.includes(e)), m = (e) => e.filter(({ role: e }) => e === "moderator").map(({ account: e }) => e).sort().join(), h = m(i) === m(t) ? null : await this.repairRoles();
 		if (h && h.before !== e) return;
-		h && (p = p.filter(({ account: e }) => !s.has(e)).map(({ account: e }) => ({
+		h && (p = p.map(({ account: e }) => ({
 			account: e,
 			role: "participant"
 		})));
 		let g = h?.after ?? e;
 		f.length > 0 && await this.submitRepair({
 			epoch: g,
-			remove: f.slice(0, hF)
+			remove: f.slice(0, mF)
 		}), p.length > 0 && await this.submitRepair({
 			epoch: g,
-			add: p.slice(0, hF)
+			add: p.slice(0, mF)
 		}), h && p.length > 0 && await this.repairRoles();
 	}
 	submitRepair(e) {
@@ -17428,16 +17433,16 @@ var sU = 50, cU = 1e3, lU = class {
 		for (let n = 0; n < t.length; n += 200) await this.authorizeBatch(e, t.slice(n, n + 200));
 	}
 	async authorizeBatch(e, t) {
-		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => nU(e, this.space))), a = t.length - i.size;
-		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${mF} members`, 0, "too-many-members");
-		await Q(() => this.services.backend.kms.authorize(vF(this.space), t, e));
+		let { authorizations: n, memberCount: r = 0 } = await Q(() => this.prepareChange(t)), i = new Set(n.map((e) => tU(e, this.space))), a = t.length - i.size;
+		if (a > 0 && r + a > 1e4) throw new l("too_large", `a space has at most ${pF} members`, 0, "too-many-members");
+		await Q(() => this.services.backend.kms.authorize(_F(this.space), t, e));
 		try {
 			await this.change({ add: t.map((t) => ({
 				account: t,
 				role: e
 			})) });
 		} catch (e) {
-			if (!oI(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
+			if (!aI(e)) for (let e of t) i.has(e) || await this.deauthorize(e);
 			throw e;
 		}
 	}
@@ -17459,7 +17464,7 @@ var sU = 50, cU = 1e3, lU = class {
 		}
 	}
 };
-function uU({ unread: e, read: t, sequence: n, mentioned: r }) {
+function lU({ unread: e, read: t, sequence: n, mentioned: r }) {
 	return e ?? {
 		threads: n > t ? [{
 			thread: 0,
@@ -17474,10 +17479,10 @@ function uU({ unread: e, read: t, sequence: n, mentioned: r }) {
 	};
 }
 // src/lib/messaging/reads.ts
-var dU = 300, fU = 3e4, pU = 2e3, mU = ({ sequence: e, updated: t }) => ({
+var uU = 300, dU = 3e4, fU = 2e3, pU = ({ sequence: e, updated: t }) => ({
 	sequence: e,
 	createdAt: Date.parse(t)
-}), hU = class {
+}), mU = class {
 	held = /* @__PURE__ */ new Set();
 	services;
 	path;
@@ -17495,11 +17500,11 @@ var dU = 300, fU = 3e4, pU = 2e3, mU = ({ sequence: e, updated: t }) => ({
 	needsFetch = !1;
 	hasFetched = !1;
 	constructor(e, t) {
-		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = mU(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
+		this.services = e, this.state = t, this.path = `/spaces/${t.id}`, this.latest = pU(t), this.marks = new Map(e.backend.marks?.get(t.id)), this.unverified = new Map(this.marks);
 	}
 	get snapshot() {
 		return this.computed ??= function(e, t, n) {
-			let r = uU(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
+			let r = lU(e), i = new Map(r.threads.map((e) => [e.thread, e])), a = new Map(r.mentions.map((e) => [e.sequence, e]));
 			for (let [e, { read: t }] of n) {
 				let n = i.get(e);
 				n && t < n.last ? i.set(e, {
@@ -17590,13 +17595,13 @@ var dU = 300, fU = 3e4, pU = 2e3, mU = ({ sequence: e, updated: t }) => ({
 		this.needsFetch = !0, this.enqueueSync();
 	}
 	noteEvent() {
-		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < pU), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
+		return this.awaitedEvents = this.awaitedEvents.filter((e) => Date.now() - e < fU), !this.awaitedEvents.shift() && (this.scheduleSync(), !0);
 	}
 	enqueueSync() {
 		!this.isSyncQueued && this.services.backend.tracksThreads && (this.isSyncQueued = !0, this.queue = this.queue.then(async () => {
 			this.isSyncQueued = !1, (this.needsFetch || this.marks.size !== 0) && (clearTimeout(this.retryTimer), await this.synchronize().catch((e) => {
-				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), oI(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), fU));
-			}), await new Promise((e) => setTimeout(e, dU)));
+				this.needsFetch = !0, this.unverified = new Map([...this.marks, ...this.unverified]), aI(e) && (this.retryTimer = setTimeout(() => this.scheduleSync(), dU));
+			}), await new Promise((e) => setTimeout(e, uU)));
 		}));
 	}
 	noteMessage({ sequence: e, version: t, thread: n = 0, replies: r, kind: i, sender: a, accounts: o, revision: s, created: c, deletedBy: l }) {
@@ -17605,7 +17610,7 @@ var dU = 300, fU = 3e4, pU = 2e3, mU = ({ sequence: e, updated: t }) => ({
 			sequence: e,
 			createdAt: Date.parse(c)
 		}), a === u && (n > 0 || r === 1) && this.joinThread(n || e, t), t <= (this.arrivals.get(e)?.version ?? this.state.version) || a === u)) return;
-		let d = i === "text" && yF(o ?? [], u);
+		let d = i === "text" && vF(o ?? [], u);
 		l && this.findThread(n) && this.scheduleSync(), this.arrivals.set(e, {
 			sequence: e,
 			version: t,
@@ -17615,10 +17620,10 @@ var dU = 300, fU = 3e4, pU = 2e3, mU = ({ sequence: e, updated: t }) => ({
 		}), d && s && e <= this.state.sequence && this.findThread(n) && this.scheduleSync(), this.invalidate();
 	}
 	noteState(e) {
-		e.sequence === this.latest.sequence && (this.latest = mU(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(uU(e)) !== JSON.stringify(uU(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
+		e.sequence === this.latest.sequence && (this.latest = pU(e)), !this.hasFetched && e.version >= this.state.version && this.adoptState(e), (this.hasFetched && JSON.stringify(lU(e)) !== JSON.stringify(lU(this.state)) || this.marks.size > 0 || this.hasFetched && this.arrivals.size > 0) && this.scheduleSync();
 	}
 	rewind(e) {
-		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = mU(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
+		this.arrivals.clear(), this.joinedThreads.clear(), this.unverified = new Map([...this.marks, ...this.unverified]), this.latest = pU(e), this.adoptState(e), this.marks.size > 0 && this.scheduleSync();
 	}
 	joinThread(e, t) {
 		t <= this.state.version || this.isFollowing(e) || (this.joinedThreads.set(e, t), this.scheduleSync());
@@ -17671,7 +17676,7 @@ var dU = 300, fU = 3e4, pU = 2e3, mU = ({ sequence: e, updated: t }) => ({
 	}
 	adoptState(e) {
 		let t = this.computed && JSON.stringify([this.computed, this.joinedThreads.size]);
-		this.state = e, e.sequence > this.latest.sequence && (this.latest = mU(e));
+		this.state = e, e.sequence > this.latest.sequence && (this.latest = pU(e));
 		for (let { sequence: t, version: n } of this.arrivals.values()) n <= e.version && this.arrivals.delete(t);
 		for (let [t, n] of this.joinedThreads) n <= e.version && this.joinedThreads.delete(t);
 		this.computed = null, t && t === JSON.stringify([this.snapshot, this.joinedThreads.size]) || this.services.changed();
@@ -17681,7 +17686,7 @@ var dU = 300, fU = 3e4, pU = 2e3, mU = ({ sequence: e, updated: t }) => ({
 	}
 };
 // src/lib/messaging/timeline.ts
-function gU(e, t) {
+function hU(e, t) {
 	let n = 0;
 	for (let r = e.length; n < r;) {
 		let i = n + r >> 1;
@@ -17689,7 +17694,7 @@ function gU(e, t) {
 	}
 	return n;
 }
-var _U = class {
+var gU = class {
 	fetchPage;
 	changed;
 	known = [];
@@ -17716,20 +17721,20 @@ var _U = class {
 		}), this.loading) : Promise.resolve();
 	}
 	find(e) {
-		let t = this.known[gU(this.known, e)];
+		let t = this.known[hU(this.known, e)];
 		return t?.sequence === e ? t : void 0;
 	}
 	listKnown(e = 0, t = 1e400) {
-		return this.known.slice(gU(this.known, e), gU(this.known, t + 1));
+		return this.known.slice(hU(this.known, e), hU(this.known, t + 1));
 	}
 	merge(e) {
 		if (e.sequence <= this.expired && !e.deleted) return;
 		let t = this.find(e.sequence);
-		(t?.version ?? 0) >= e.version || (this.known.splice(gU(this.known, e.sequence), +!!t, e), this.sorted = null);
+		(t?.version ?? 0) >= e.version || (this.known.splice(hU(this.known, e.sequence), +!!t, e), this.sorted = null);
 	}
 	expire(e) {
 		this.expired = Math.max(this.expired, e);
-		let t = this.known.splice(0, gU(this.known, e + 1));
+		let t = this.known.splice(0, hU(this.known, e + 1));
 		return this.sorted = null, t.filter((e) => e.replies > 0);
 	}
 	reload() {
@@ -17743,7 +17748,7 @@ var _U = class {
 	}
 }, 
 // src/lib/messaging/space.ts
-vU = class {
+_U = class {
 	webhooks = /* @__PURE__ */ new Map();
 	id;
 	resource;
@@ -17768,10 +17773,10 @@ vU = class {
 		at: 0
 	};
 	constructor(e, t) {
-		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = vF(t), this.path = `/spaces/${t.id}`, this.reads = new hU(e, t), this.reactions = new sR(e, this.path, this.resource), this.offline = new bV(t.id, e.backend.cache), this.writer = new rU(e, t, () => this.members.settleDepartures()), this.members = new lU(e, t, this.writer, () => this.state), this.files = new pH(e, t, this.writer);
+		this.services = e, this.state = t, this.id = t.id, this.peer = t.peer ?? "", this.domain = t.domain, this.resource = _F(t), this.path = `/spaces/${t.id}`, this.reads = new mU(e, t), this.reactions = new oR(e, this.path, this.resource), this.offline = new yV(t.id, e.backend.cache), this.writer = new nU(e, t, () => this.members.settleDepartures()), this.members = new cU(e, t, this.writer, () => this.state), this.files = new fH(e, t, this.writer);
 	}
 	get info() {
-		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === _F(this.services.backend.account) ? "" : this.domain;
+		let { peer: e, title: { text: t }, state: { moderated: n, role: r, external: i, members: a, sequence: o, expired: s, read: c, mentioned: l, notify: u } } = this, d = this.domain === gF(this.services.backend.account) ? "" : this.domain;
 		return {
 			host: d,
 			unreachable: this.state.unreachable === !0,
@@ -17794,14 +17799,14 @@ vU = class {
 		};
 	}
 	timeline(e = 0) {
-		let t = this.timelines.get(e) ?? new _U((t) => this.history({
+		let t = this.timelines.get(e) ?? new gU((t) => this.history({
 			thread: e,
 			before: t
 		}), this.services.changed);
 		return this.timelines.set(e, t), t;
 	}
 	async history({ thread: e = 0, before: t = 0, after: n = 0, limit: r = 50 } = {}) {
-		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => yV(i, {
+		return this.loadPage(() => this.services.transport.call("GET", `${this.path}/messages?thread=${e}&before=${t}&after=${n}&limit=${r}`), (i) => vV(i, {
 			thread: e,
 			before: t,
 			after: n,
@@ -17825,7 +17830,7 @@ vU = class {
 			...t,
 			files: e.content?.files ?? []
 		};
-		tR(n);
+		eR(n);
 		let r = e.revision + 1;
 		return this.absorbOne(await Q(this.writer.prepare({
 			purpose: "message",
@@ -17847,10 +17852,10 @@ vU = class {
 			epoch: n,
 			content: t
 		});
-		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(nR(e), { emoji: t }, n)));
+		return this.absorbOne(await Q(t.length === 0 ? n : this.writer.prepare(tR(e), { emoji: t }, n)));
 	}
 	async setTitle(e) {
-		return aR(e), Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
+		return iR(e), Q(this.writer.prepare({ purpose: "title" }, { text: e }, (e, t) => this.services.transport.attempt("PUT", `${this.path}/title`, {
 			epoch: t,
 			content: e
 		})));
@@ -17909,7 +17914,7 @@ vU = class {
 			thread: t,
 			content: r,
 			mentions: n.mentions,
-			files: TI(n.files)
+			files: wI(n.files)
 		}))());
 	}
 	async update(e) {
@@ -17984,7 +17989,7 @@ vU = class {
 		for (let e of this.timelines.values()) e.reload();
 	}
 	async decryptMessages(e) {
-		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => iR(t, this.resource, e))));
+		let { keyring: t, showsQuotes: n, defersReactions: r } = this.services.backend, i = await Promise.all(e.map((e) => Q(() => rR(t, this.resource, e))));
 		for (let { sender: e, webhook: t, sequence: n } of i) t && n > (this.webhooks.get(e)?.sequence ?? 0) && this.webhooks.set(e, {
 			...t,
 			sequence: n
@@ -17995,7 +18000,7 @@ vU = class {
 				let { text: n, quote: r } = e;
 				if (!r) return e;
 				let i = n.slice(n.lastIndexOf("\n") + 1), a = /^> \u21a9 <@[\w.:-]+@[a-z0-9.-]+> (https?:\/\/[\w.:[\]-]{1,260})\//.exec(i)?.[1];
-				return !a || i !== bL(r, t, a) ? e : {
+				return !a || i !== yL(r, t, a) ? e : {
 					...e,
 					text: n.slice(0, -i.length).replace(/\n\n$/, "")
 				};
@@ -18013,7 +18018,7 @@ vU = class {
 				...this.state,
 				sequence: n,
 				updated: a.toJSON()
-			}), r === "text" && yF(i, t) && (this.state = {
+			}), r === "text" && vF(i, t) && (this.state = {
 				...this.state,
 				mentioned: Math.max(this.state.mentioned, n)
 			});
@@ -18063,7 +18068,7 @@ vU = class {
 	}
 }, 
 // src/lib/messaging/statuses.ts
-yU = 6e4, bU = class {
+vU = 6e4, yU = class {
 	services;
 	known = /* @__PURE__ */ new Map();
 	timer;
@@ -18104,14 +18109,14 @@ yU = 6e4, bU = class {
 	reportChange() {
 		clearTimeout(this.timer);
 		let e = [...this.known.values()].map(({ silencedUntil: e }) => e - Date.now()).filter((e) => e > 0);
-		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(yU, ...e))), this.services.changed();
+		e.length > 0 && (this.timer = setTimeout(() => this.reportChange(), Math.min(vU, ...e))), this.services.changed();
 	}
 }, 
 // src/lib/messaging/client.ts
-xU = (e) => e.map((e) => ({
+bU = (e) => e.map((e) => ({
 	account: e,
 	role: "participant"
-})), SU = class e {
+})), xU = class e {
 	account;
 	directory;
 	outbox;
@@ -18142,9 +18147,9 @@ xU = (e) => e.map((e) => ({
 		let t = () => this.scheduleChange();
 		this.account = e.account, this.services = {
 			backend: e,
-			transport: new cI(e),
+			transport: new sI(e),
 			changed: t
-		}, this.channel = new dV(this.services), this.statuses = new bU(this.services), this.push = new iz(this.services.transport), this.directory = new vI(this.services), this.outbox = new rz(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new _V(e.origin, this.services.transport, {
+		}, this.channel = new uV(this.services), this.statuses = new yU(this.services), this.push = new rz(this.services.transport), this.directory = new _I(this.services), this.outbox = new nz(e.outbox, (e) => this.services.transport.watchRequest(this.fetchSpace(e.space).then((t) => t.submit(e))), t), this.socket = new gV(e.origin, this.services.transport, {
 			connected: () => {
 				this.wasConnected && this.directory.expire(), this.wasConnected = !0, this.resync();
 			},
@@ -18152,7 +18157,7 @@ xU = (e) => e.map((e) => ({
 				this.activity.reset(), t();
 			},
 			received: (e) => this.handleEvent(e)
-		}), this.activity = new CF(this.socket, t);
+		}), this.activity = new SF(this.socket, t);
 	}
 	static async start(t) {
 		let n = new e(t);
@@ -18186,13 +18191,13 @@ xU = (e) => e.map((e) => ({
 		return this.followers.get(e)?.version ?? 0;
 	}
 	async createGroup({ title: e, members: t, moderated: n = !1 }) {
-		if (aR(e), t.length >= 1e4) throw new l("too_large", `a space has at most ${mF} members`, 0, "too-many-members");
-		let r = t.slice(0, hF - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
+		if (iR(e), t.length >= 1e4) throw new l("too_large", `a space has at most ${pF} members`, 0, "too-many-members");
+		let r = t.slice(0, mF - 1), { kms: i, keyring: a } = this.services.backend, { uri: o, currentKeyUri: s = "" } = await Q(() => i.createResource({
 			authIds: r,
 			moderated: n,
 			count: 1
 		}));
-		n && r.length === 1 && await Q(() => ez(this.services.backend, o, "group"));
+		n && r.length === 1 && await Q(() => ER(this.services.backend, o, "group"));
 		let c = await Q(() => a.seal({
 			purpose: "title",
 			resource: o,
@@ -18203,7 +18208,7 @@ xU = (e) => e.map((e) => ({
 			kind: "group",
 			moderated: n,
 			title: c,
-			members: xU(r)
+			members: bU(r)
 		});
 		return await u.members.add(...t.slice(r.length)), u;
 	}
@@ -18215,14 +18220,14 @@ xU = (e) => e.map((e) => ({
 			moderated: !0,
 			count: 1
 		}));
-		return await Q(() => ez(this.services.backend, n, "direct")), this.register({
+		return await Q(() => ER(this.services.backend, n, "direct")), this.register({
 			id: n.slice(-36),
 			kind: "direct",
-			members: xU([e])
+			members: bU([e])
 		});
 	}
 	async send(e, { thread: t = 0, ...n }) {
-		tR(n);
+		eR(n);
 		let r = r7();
 		return await this.outbox.add({
 			id: r,
@@ -18233,10 +18238,10 @@ xU = (e) => e.map((e) => ({
 		}), e.files.noteQueued(n.files), r;
 	}
 	search(e) {
-		return aV(this.channel, this.spaces, e);
+		return iV(this.channel, this.spaces, e);
 	}
 	export(e) {
-		return new TR(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
+		return new wR(this.services, this.directory).write(() => this.listSpaces().then(() => this.spaces), e);
 	}
 	reconnect() {
 		this.closed || (this.socket.connect(), this.activity.reset(), this.scheduleChange());
@@ -18285,8 +18290,8 @@ xU = (e) => e.map((e) => ({
 	follow(e) {
 		let t = this.followers.get(e.id);
 		if (t) return t;
-		if (!gF(e.id)) throw new l("sealed", "malformed space ID");
-		let n = new vU(this.services, e), r = new ER(n, this.isListed ? {
+		if (!hF(e.id)) throw new l("sealed", "malformed space ID");
+		let n = new _U(this.services, e), r = new TR(n, this.isListed ? {
 			version: e.joinedVersion,
 			sequence: e.joinedSequence
 		} : {
@@ -18327,7 +18332,7 @@ xU = (e) => e.map((e) => ({
 		}, () => this.resyncLater());
 	}
 	resyncLater() {
-		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), sI(this.resyncFailures++)));
+		!this.closed && this.socket.connected && (this.resyncTimer ??= setTimeout(() => this.resync(), oI(this.resyncFailures++)));
 	}
 	guard(e, t) {
 		return t.catch((t) => {
@@ -18356,7 +18361,7 @@ xU = (e) => e.map((e) => ({
 	}
 }, 
 // src/lib/messaging/keyring.ts
-CU = 4096, wU = class {
+SU = 4096, CU = class {
 	connect;
 	caches = /* @__PURE__ */ new WeakMap();
 	constructor(e) {
@@ -18367,7 +18372,7 @@ CU = 4096, wU = class {
 		if (!n) throw new l("forbidden", "the KMS does not release the key for this space");
 		return {
 			key: e.key,
-			data: await gL(n, e, t)
+			data: await hL(n, e, t)
 		};
 	}
 	async open(e, t) {
@@ -18375,7 +18380,7 @@ CU = 4096, wU = class {
 			...e,
 			key: t.key
 		}, r = await this.findKey(n);
-		return r && TL(await vL(r.key, n, t.data), r.origin);
+		return r && wL(await _L(r.key, n, t.data), r.origin);
 	}
 	async findKey(e) {
 		let { key: t, resource: n, scope: r = "" } = e, i = /^(kms:\/\/[a-z0-9.-]+\/)keys\/[0-9a-f-]{36}$/.exec(t)?.[1];
@@ -18383,20 +18388,20 @@ CU = 4096, wU = class {
 		let a = await this.connect(), o = this.caches.get(a) ?? /* @__PURE__ */ new Map();
 		this.caches.set(a, o);
 		let s = o.get(r + t);
-		s || (o.size >= CU && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
+		s || (o.size >= SU && o.clear(), s = a.derivationKey(t).then(async ({ resourceUri: e, key: t, origin: n = {} }) => ({
 			resource: e,
 			origin: n,
-			key: await pL(r ? await mL(t) : t)
+			key: await fL(r ? await pL(t) : t)
 		})), o.set(r + t, s));
 		try {
 			let t = await s;
-			return t.resource === n && wL(e, t.origin) ? t : null;
+			return t.resource === n && CL(e, t.origin) ? t : null;
 		} catch (e) {
 			if (o.delete(r + t), ["forbidden", "bad_request"].includes(d(e).code)) return null;
 			throw e;
 		}
 	}
-}, TU = class {
+}, wU = class {
 	vault;
 	lock;
 	constructor(e, t) {
@@ -18458,15 +18463,15 @@ CU = 4096, wU = class {
 	}
 }, 
 // sdk/src/messaging.ts
-EU = 3e3, eW = /* @__PURE__ */ new Map();
-async function tW(e, t, n) {
+TU = 3e3, EU = /* @__PURE__ */ new Map();
+async function eW(e, t, n) {
 	let r = `sotto ${e}`, i = (e) => (t) => navigator.locks.request(`${r} ${e}`, t), a = (t, n) => fetch(e + String(t), n), o = await by(r);
-	t && await oW(o, a, t);
+	t && await aW(o, a, t);
 	let s = new BroadcastChannel(r), c = {
-		state: lP,
+		state: cP,
 		device: "",
 		client: null
-	}, l = new oF({
+	}, l = new aF({
 		origin: e,
 		vault: o,
 		deviceName: function(e) {
@@ -18478,7 +18483,7 @@ async function tW(e, t, n) {
 		tell: () => s.postMessage(""),
 		eraseSiteData: async () => function() {
 			try {
-				for (let e of Object.keys(localStorage)) e.startsWith(sH) && localStorage.removeItem(e);
+				for (let e of Object.keys(localStorage)) e.startsWith(oH) && localStorage.removeItem(e);
 			} catch {}
 		}(),
 		readEnrollmentToken: async () => n,
@@ -18493,46 +18498,46 @@ async function tW(e, t, n) {
 		session: c
 	};
 }
-async function nW({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
-	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await tW(o, i, a);
+async function tW({ server: e, credentials: t, secondFactorCode: n, showConfirmationCode: r, identityFingerprint: i, enrollmentToken: a }) {
+	let { origin: o } = new URL(e), { agent: s, vault: c, lock: l, session: u } = await eW(o, i, a);
 	if (await s.check(), !u.state.user) {
 		let { email: r, password: i } = await t();
-		await (n ? new dF(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(CM(e));
+		await (n ? new uF(s.pendingSignIn).signInWithCode(r, i, n) : s.signIn(r, i)).catch(SM(e));
 	}
-	await rW(s, r), u.device = u.state.device;
-	let d = await sW(o, s, c, l("outbox"));
-	return u.client = d, addEventListener("online", () => d.reconnect()), fP(() => void s.active()), d;
+	await nW(s, r), u.device = u.state.device;
+	let d = await oW(o, s, c, l("outbox"));
+	return u.client = d, addEventListener("online", () => d.reconnect()), dP(() => void s.active()), d;
 }
-async function rW(e, t) {
-	let n = new uF(e.confirmationHost);
+async function nW(e, t) {
+	let n = new lF(e.confirmationHost);
 	if (!t) return void await n.readOwn().catch(() => null);
-	await iW(n, await n.readOwn(), t);
+	await rW(n, await n.readOwn(), t);
 }
-async function iW(e, t, n) {
+async function rW(e, t, n) {
 	if (t) {
 		n(t.code);
 		do
-			await new Promise((e) => setTimeout(e, EU));
+			await new Promise((e) => setTimeout(e, TU));
 		while (await e.readOwn().catch(() => t));
 	}
 }
-async function aW({ server: e, code: t }) {
-	let { origin: n } = new URL(e), r = eW.get(n) ?? new uF((await tW(n)).agent.confirmationHost);
-	eW.set(n, r), await r.confirm(t);
+async function iW({ server: e, code: t }) {
+	let { origin: n } = new URL(e), r = EU.get(n) ?? new lF((await eW(n)).agent.confirmationHost);
+	EU.set(n, r), await r.confirm(t);
 }
-async function oW(e, t, n) {
-	let r = await e.get("trust") ?? await dM(t);
+async function aW(e, t, n) {
+	let r = await e.get("trust") ?? await uM(t);
 	if (!r) throw new l("no_accounts");
-	await e.put("trust", await uM(r, n));
+	await e.put("trust", await lM(r, n));
 }
-async function sW(e, t, n, r, { storesOutbox: i = !0 } = {}) {
-	return SU.start({
+async function oW(e, t, n, r, { storesOutbox: i = !0 } = {}) {
+	return xU.start({
 		origin: e,
 		agent: t,
 		storesOutbox: i,
 		account: await t.accountName(),
-		keyring: new wU(() => t.keys()),
-		outbox: new TU(n, r),
+		keyring: new CU(() => t.keys()),
+		outbox: new wU(n, r),
 		kms: {
 			resource: async (e) => (await t.keys()).resource(e),
 			queryMembers: async (e, n) => (await t.keys()).queryMembers(e, n),
@@ -18547,47 +18552,47 @@ async function sW(e, t, n, r, { storesOutbox: i = !0 } = {}) {
 	});
 }
 // sdk/src/bot.ts
-function cW() {
+function sW() {
 	let e = Promise.resolve();
 	return (t) => {
 		let n = e.then(t);
 		return e = n.catch(() => void 0), n;
 	};
 }
-async function lW({ server: e, id: t, key: n, identityFingerprint: r, showConfirmationCode: i }) {
+async function cW({ server: e, id: t, key: n, identityFingerprint: r, showConfirmationCode: i }) {
 	let a = (e) => console.warn(`sotto: waiting for an officer to confirm the sign-in of ${t} with the code ${e}`);
-	return uW(e, r, async (e) => {
+	return lW(e, r, async (e) => {
 		await e.signInWithKey(t, await i7(n));
-		let r = new uF(e.confirmationHost);
-		await iW(r, await r.readOwn().catch(() => null), i ?? a);
+		let r = new lF(e.confirmationHost);
+		await rW(r, await r.readOwn().catch(() => null), i ?? a);
 	});
 }
-async function uW(e, t, n) {
+async function lW(e, t, n) {
 	let { origin: r } = new URL(e), i = (e, t) => fetch(r + String(e), t), a = Ty();
-	t && await oW(a, i, t);
-	let o = null, s = new oF({
+	t && await aW(a, i, t);
+	let o = null, s = new aF({
 		origin: r,
 		vault: a,
 		deviceName: "",
 		fetch: i,
-		alone: cW(),
+		alone: sW(),
 		tell: () => void 0,
 		changed({ user: e }) {
 			e || o?.close();
 		}
 	});
 	try {
-		await s.start(), await n(s).catch(CM(e)), o = await sW(r, s, a, cW(), { storesOutbox: !1 });
+		await s.start(), await n(s).catch(SM(e)), o = await oW(r, s, a, sW(), { storesOutbox: !1 });
 	} catch (e) {
 		throw s.stop(), e;
 	}
 	return o.on("close", () => s.stop()), o;
 }
 // sdk/src/signed.ts
-function dW({ server: e, assertion: t, identityFingerprint: n }) {
-	return uW(e, n, async (e) => {
+function uW({ server: e, assertion: t, identityFingerprint: n }) {
+	return lW(e, n, async (e) => {
 		await e.pendingSignIn.start(), await e.pendingSignIn.step("/v1/session/signed", { assertion: t });
 		for (let t of ["pointerdown", "keydown"]) globalThis.addEventListener?.(t, () => void e.active(), { passive: !0 });
 	});
 }
-export { l as Failure, oP as Meeting, s as SottoRoom, aW as confirmSignIn, lW as connectBot, nW as connectMessaging, dW as connectSignedUser, Tj as isBot, sP as join, wz as locateMatches, cP as resetLinks };
+export { l as Failure, aP as Meeting, s as SottoRoom, iW as confirmSignIn, cW as connectBot, tW as connectMessaging, uW as connectSignedUser, wj as isBot, oP as join, Cz as locateMatches, sP as resetLinks };

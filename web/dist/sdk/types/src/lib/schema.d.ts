@@ -393,6 +393,9 @@ export interface Identity {
         readonly "ssoWarnings": {
             readonly [key: string]: number;
         };
+        readonly "unknownInput": {
+            readonly [key: string]: number;
+        };
     };
     "Integration": {
         readonly "allowed": boolean;

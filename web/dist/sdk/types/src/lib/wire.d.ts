@@ -255,9 +255,13 @@ export interface ModerateRequest {
     track?: string;
     /** For the action rename: the new name, with the same rules as in join. At most 64 characters. */
     name?: string;
+    /** For the action remove: what happens to the viewer links. If omitted, they admit no new viewers. */
+    audience?: AudienceChoice;
 }
 /** Action is a moderation action. */
 export type Action = "mute" | "remove" | "mute-data" | "unmute-data" | "stop-share" | "lower-hand" | "spotlight" | "unspotlight" | "quiet" | "unquiet" | "make-host" | "make-participant" | "make-captioner" | "rename" | "ask-unmute";
+/** AudienceChoice is a host's decision about the viewer links, which a removed participant may have. */
+export type AudienceChoice = "keep" | "disconnect";
 /** AdmitRequest admits or denies clients that wait in the lobby. Hosts only. */
 export interface AdmitRequest {
     type: "admit";
@@ -671,13 +675,17 @@ export interface CallerVideo {
      */
     problem?: string;
 }
-/** ViewerLinkRequest creates or revokes the meeting's encrypted viewer link; for hosts. */
+/** ViewerLinkRequest creates, reopens or revokes the meeting's encrypted viewer link; for hosts. */
 export interface ViewerLinkRequest {
     type: "viewerLink";
     /** Link ID, a hash of the link's secret. At most 64 bytes. */
     link: string;
     /** Revoke the link instead of creating it. */
     revoke?: boolean;
+    /** Let the link admit new viewers again after a removal, instead of creating it. */
+    reopen?: boolean;
+    /** The link existed before the server restarted. It is refused if the server has no record of it. */
+    restore?: boolean;
 }
 /** StageRequest invites a viewer of the encrypted viewer link into the meeting, or ends that. Hosts only. */
 export interface StageRequest {
@@ -980,6 +988,8 @@ export interface Participant {
      * for every 100 participants.
      */
     viewers?: number;
+    /** For the entry of a viewer link, why it admits no new viewers; omitted if it does. */
+    closedBy?: LinkClosure;
     /**
      * Kind of connector, if this entry is one: a service that a host admitted to the meeting's keys. A "recorder" is
      * listed in every breakout room and cannot be moderated. A "telephone" is otherwise an ordinary participant.
@@ -1186,6 +1196,8 @@ export interface Track {
     /** Whether the publisher declared the track end-to-end encrypted. */
     encrypted?: boolean;
 }
+/** LinkClosure is why a viewer link admits no new viewers. */
+export type LinkClosure = "lock" | "removal";
 /** DataState is the state of a participant's data channels. */
 export type DataState = "open" | "muted";
 /** RecordingEnd is the reason why a recording ended. */
@@ -2172,6 +2184,12 @@ export interface StageChangedEvent {
     type: "stage";
     guests: StageGuest[];
 }
+/** StageRejoinEvent gives a guest on the stage the rejoin token with which it returns to the audience. */
+export interface StageRejoinEvent {
+    type: "viewerRejoin";
+    /** For the header Sotto-Rejoin of the guest's next WHEP offer. */
+    token: string;
+}
 /** PollCreatedEvent reports a new poll. */
 export interface PollCreatedEvent {
     type: "pollCreated";
@@ -2774,7 +2792,7 @@ export type ClientRequest = JoinRequest | ResumeRequest | KnockRequest | Publish
 /** Every reply. */
 export type ServerReply = JoinOK | ResumeOK | KnockOK | PublishOK | UnpublishOK | SubscribeOK | UnsubscribeOK | ViewOK | DataOK | AnswerOK | MuteOK | ModerateOK | AdmitOK | SetDoorOK | SetGuardOK | SetMetadataOK | BreakoutOpenOK | BreakoutCloseOK | BreakoutMoveOK | RecordStartOK | RecordStopOK | RecordKeyOK | ChatOK | ChatEditOK | ChatDeleteOK | HistoryOK | HandOK | ReactOK | RenameOK | CaptionOK | CaptionsOK | OwnCaptionsOK | RestartOK | LeaveOK | EndMeetingOK | PingOK | Failure | SetEncryptionOK | E2EEKeyOK | E2EECommitOK | E2EEReadyOK | E2EEResetOK | E2EEAlarmOK | WithholdOK | ArchiveOK | DialOK | CancelDialOK | ListenDialOK | TelephoneCommandOK | TelephoneVideoOK | ViewerLinkOK | StageOK | PollCreateOK | PollVoteOK | PollEndOK | PollListOK | WhiteboardReadOK | WhiteboardWriteOK | AttendanceOK | QuestionsKeyOK | QuestionsGrantOK | QuestionsAllowOK | QuestionsListOK | QuestionsReadOK | QuestionsShareOK | QuestionsPublishOK | QuestionsDismissOK | QuestionsPublishedOK | SetRulesOK | DeclineUnmuteOK | CaptionerQueryOK | CaptionerStartOK | CaptionerReportOK;
 /** Every event. */
-export type ServerEvent = OfferEvent | SlotsEvent | DemandEvent | QualityEvent | DataClosedEvent | MediaEvent | JoinedEvent | LeftEvent | UpdatedEvent | TrackAddedEvent | TrackRemovedEvent | TrackMutedEvent | TrackLiveEvent | SpeakerEvent | RecordingEvent | UnrecordedEvent | ChatLineEvent | RemovedEvent | ClosingEvent | CanceledEvent | LobbyEvent | KnockedEvent | KnockOverEvent | DoorChangedEvent | GuardChangedEvent | MetadataChangedEvent | ChatEditedEvent | ChatDeletedEvent | ReactionEvent | RoleChangedEvent | CaptionLineEvent | BreakoutsEvent | BreakoutMemberChangedEvent | MovedEvent | EncryptionChangedEvent | E2EETaskEvent | E2EECommittedEvent | E2EEWelcomeEvent | E2EEExcludedEvent | CallChangedEvent | StageChangedEvent | PollCreatedEvent | PollVotedEvent | PollEndedEvent | WhiteboardChangedEvent | QueuedEvent | RosterEvent | QuestionsChangedEvent | QuestionPublishedEvent | RulesChangedEvent | UnmuteAskedEvent;
+export type ServerEvent = OfferEvent | SlotsEvent | DemandEvent | QualityEvent | DataClosedEvent | MediaEvent | JoinedEvent | LeftEvent | UpdatedEvent | TrackAddedEvent | TrackRemovedEvent | TrackMutedEvent | TrackLiveEvent | SpeakerEvent | RecordingEvent | UnrecordedEvent | ChatLineEvent | RemovedEvent | ClosingEvent | CanceledEvent | LobbyEvent | KnockedEvent | KnockOverEvent | DoorChangedEvent | GuardChangedEvent | MetadataChangedEvent | ChatEditedEvent | ChatDeletedEvent | ReactionEvent | RoleChangedEvent | CaptionLineEvent | BreakoutsEvent | BreakoutMemberChangedEvent | MovedEvent | EncryptionChangedEvent | E2EETaskEvent | E2EECommittedEvent | E2EEWelcomeEvent | E2EEExcludedEvent | CallChangedEvent | StageChangedEvent | StageRejoinEvent | PollCreatedEvent | PollVotedEvent | PollEndedEvent | WhiteboardChangedEvent | QueuedEvent | RosterEvent | QuestionsChangedEvent | QuestionPublishedEvent | RulesChangedEvent | UnmuteAskedEvent;
 /** What the client sends: a request with an id that it has not used before in this session. */
 export type ClientFrame = ClientRequest & {
     id: number;
@@ -2927,13 +2945,19 @@ export interface StageInvitationEvent {
     /** Secret for POST /api/v1/meetings/{room}/stage; empty if the invitation has ended. */
     invitation: string;
 }
+/** ViewerRejoinEvent gives a viewer its rejoin token, which replaces any earlier one. */
+export interface ViewerRejoinEvent {
+    type: "rejoin";
+    /** For the header Sotto-Rejoin of the viewer's next WHEP offer. */
+    token: string;
+}
 /** Every request of a viewer. */
 export type ViewerRequest = AskRequest;
 /** Every event of a viewer's feed. */
-export type ViewerEvent = ViewerSnapshotEvent | ViewerCaptionEvent | ViewerLanguagesEvent | ViewerQuestionsEvent | ViewerPublishedEvent | StageInvitationEvent;
+export type ViewerEvent = ViewerSnapshotEvent | ViewerCaptionEvent | ViewerLanguagesEvent | ViewerQuestionsEvent | ViewerPublishedEvent | StageInvitationEvent | ViewerRejoinEvent;
 /** Which reply a viewer's request gets when it is not refused. */
 export interface ViewerReplyTo {
     "ask": AskOK;
 }
 /** Tells apart refusals that share a code, in signaling and in the HTTP APIs. A server may send others, or none. */
-export type Cause = "link-replaced" | "room-canceled" | "room-suspended" | "replaced" | "e2ee-required" | "e2ee-zero-trust" | "no-viewers" | "participant-gone" | "breakout-closed" | "breakouts-open" | "chat-disabled" | "host-rule" | "chat-message-gone" | "poll-deleted" | "questions-off" | "question-unreadable" | "question-too-soon" | "question-address-rate" | "question-viewer-limit" | "questions-full" | "question-gone" | "published-limit" | "question-host-limit" | "name-assigned" | "name-attested" | "name-verified" | "invitation-ended" | "viewer-gone" | "stage-full" | "stage-unavailable" | "stage-history" | "meeting-in-past" | "meeting-too-far" | "series-empty" | "application-only" | "application-token" | "not-permitted" | "key-telephones" | "room-telephones" | "no-meeting" | "call-id-used" | "call-limit" | "no-gateway" | "revoked" | "account-ended" | "device-wiped" | "signed-out" | "links-reset" | "membership-ended" | "contact-rule" | "groups-unknown" | "external-blocked" | "return-deferred" | "call-active" | "too-many-members" | "password-unchanged" | "misdirected" | "database-unavailable";
+export type Cause = "link-replaced" | "room-canceled" | "room-suspended" | "replaced" | "e2ee-required" | "e2ee-zero-trust" | "no-viewers" | "link-closed" | "participant-gone" | "breakout-closed" | "breakouts-open" | "chat-disabled" | "host-rule" | "chat-message-gone" | "poll-deleted" | "questions-off" | "question-unreadable" | "question-too-soon" | "question-address-rate" | "question-viewer-limit" | "questions-full" | "question-gone" | "published-limit" | "question-host-limit" | "name-assigned" | "name-attested" | "name-verified" | "invitation-ended" | "viewer-gone" | "stage-full" | "stage-unavailable" | "stage-history" | "meeting-in-past" | "meeting-too-far" | "series-empty" | "application-only" | "application-token" | "not-permitted" | "key-telephones" | "room-telephones" | "no-meeting" | "call-id-used" | "call-limit" | "no-gateway" | "revoked" | "account-ended" | "device-wiped" | "signed-out" | "links-reset" | "membership-ended" | "contact-rule" | "groups-unknown" | "external-blocked" | "return-deferred" | "call-active" | "too-many-members" | "password-unchanged" | "misdirected" | "database-unavailable";

@@ -1,1 +1,0 @@
-import{Di as e,Ii as t}from"./index-Dwi5MckR.js";var n=e(t(`account`));export{n as t};

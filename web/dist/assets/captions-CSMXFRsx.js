@@ -1,1 +1,0 @@
-import{Di as e,Ii as t}from"./index-Dwi5MckR.js";var n=e(t(`captions`));function r({name:e,via:t}){let r=e||n(`captions.unknown`);return t?n(`captions.via`,{name:r,via:t}):r}export{n,r as t};

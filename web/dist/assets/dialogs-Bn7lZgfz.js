@@ -1,0 +1,1 @@
+export{t}from"./dialogs-DFT3kIqd.js";

@@ -1,1 +1,0 @@
-export{t}from"./dialogs-BrqfBd8w.js";

@@ -1,1 +1,0 @@
-import{zi as e}from"./index-Dwi5MckR.js";var t=t=>new Date(t).toLocaleString(e(),{dateStyle:`medium`,timeStyle:`short`});export{t};

@@ -1,1 +1,0 @@
-import{Ii as e}from"./index-Dwi5MckR.js";var t=e(`history`);export{t};

@@ -1,1 +1,0 @@
-import{Aa as e,Ei as t,Ii as n}from"./index-Dwi5MckR.js";var r=n(`messaging`);function i(t,n){return e(t,e=>r.has(`error_${e}`)||!!n?.(e))}function a(e){let n=`error_${e}`;return r.has(n)?r(n):t(e).message}var o=[`👍`,`❤️`,`😄`,`🎉`,`👀`,`✅`,`🙏`,`👏`,`🙇`,`👌`,`💪`,`👋`,`😂`,`😊`,`🤔`,`😮`,`😢`,`😅`,`🔥`,`🚀`,`💡`,`💯`,`❓`,`👎`];export{r as i,a as n,i as r,o as t};

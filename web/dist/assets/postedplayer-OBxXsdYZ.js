@@ -1,1 +1,0 @@
-import{h as e,n,v as t}from"./playerdialog-qufLKSBi.js";import{Zr as r,fr as i,hi as a,qr as o}from"./index-Dwi5MckR.js";function s(s,c,l,u){r(a(o,{name:`recording-player`,title:s,children:a(n,{source:l?{id:c,openVideo:async n=>t.open(await e(c,!1),i(l),u,n),getFileKey:async()=>i(l)}:c,title:s})}))}export{s as playPostedRecording};

@@ -1,1 +1,0 @@
-import{Wi as e,ia as t,sa as n}from"./index-Dwi5MckR.js";function r(r){let i=new e(t(r));return i.subscribe(()=>n(r,i.get())),i}var i=r(`captionSize`),a=r(`announceCaptions`),o=r(`spokenLanguage`);export{i as n,o as r,a as t};

@@ -1,1 +1,0 @@
-import"./playerdialog-qufLKSBi.js";import{Pi as e,hi as i,qr as r}from"./index-Dwi5MckR.js";import{n,t}from"./recordinglist-Ce0oC7Mp.js";function a({app:a,state:o}){let s=n(a,o.room);return o.dialog===`recordings`?i(r,{name:`recordings`,title:e(`recordings.title`),onClose:()=>a.dialog(``),children:i(t,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,1 +1,0 @@
-import{Ii as e,or as t,ya as n}from"./index-Dwi5MckR.js";var r=e=>`/api/v1/rooms/${encodeURIComponent(e)}`,i=e=>n(`GET`,`/api/v1/rooms?offset=${e}`),a=e=>n(`GET`,r(e)),o=e=>n(`DELETE`,r(e));async function s(e){let i=await n(`POST`,`${r(e)}/replace-link`);return await t(i.room,i.hostToken),i}var c=e(`rooms`);export{s as a,i,o as n,a as r,c as t};

@@ -1,1 +1,0 @@
-export{t as confirmSignOut,n as signOut}from"./signout-CwVqN1hj.js";

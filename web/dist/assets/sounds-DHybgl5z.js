@@ -1,0 +1,1 @@
+export{n as playSound}from"./sounds-CJ9p-4aF.js";
