@@ -190,6 +190,7 @@ func TestARemovedGuestDoesNotReturnToTheAudience(t *testing.T) {
 	})
 }
 
+// Row N17.
 func TestARemovalClosesTheLinkToNewViewers(t *testing.T) {
 	removals := map[string]func(s *sites, h *townHall, ben *visitor){
 		"by a host who does not decide": func(_ *sites, h *townHall, ben *visitor) { h.host.remove(ben) },

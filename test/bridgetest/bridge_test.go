@@ -102,7 +102,7 @@ func (m *meeting) join(hz float64, sampleRate int) *caller {
 		m.t.Fatal(err)
 	}
 	m.t.Cleanup(func() { _ = c.Close() })
-	b, err := m.hub.Attach(port, sampleRate)
+	b, err := m.hub.Attach(port, sampleRate, func() bool { return false })
 	if err != nil {
 		m.t.Fatal(err)
 	}

@@ -217,7 +217,7 @@ func TestMisspelledRoomOptionsAreRefused(t *testing.T) {
 		path, body, want string
 	}{
 		{root, "/admin/v1/conferences", `{"encryption":"required"}`, `422 .*body with ."encryption.*in the query: encryption, guarded`},
-		{root, "/admin/v1/conferences?encription=required", "", `422 .*"encription.*one of: encryption, guarded`},
+		{root, "/admin/v1/conferences?encrypt=required", "", `422 .*"encrypt.*one of: encryption, guarded`},
 		{user, "/api/v1/meetings", `{"rules":{"mic":false}}`, `400 .*"rules.mic.*microphone`},
 		{user, rules, token + `"rules":{"chatt":false}}`, `400 .*"rules.chatt.*one of: camera, chat,`},
 		{user, rules, token + `"chat":false}`, `400 .*"chat.*one of: hostToken, rules`},

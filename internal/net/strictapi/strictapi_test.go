@@ -68,7 +68,7 @@ func TestCheckQuery(t *testing.T) {
 	for query, want := range map[string]string{
 		"":                            "",
 		"encryption=required&guarded": "",
-		"encription=required":         `unknown query parameter "encription"; remove it, or use one of: encryption, guarded`,
+		"encrypt=required":         `unknown query parameter "encrypt"; remove it, or use one of: encryption, guarded`,
 		"guarded=true&guarded=false":  `the query parameter "guarded" is repeated; send it once, and separate the items of a list with commas`,
 		"guarded=true;encryption=off": "the query is malformed; separate parameters with &, and percent-encode ; and % in their values",
 	} {

@@ -152,6 +152,7 @@ test('the owner’s second tab comes on stage under the account’s name, and no
   await ann.close();
 });
 
+// Row N17.
 test('a lock keeps out new viewers through a restart, and not a viewer who returns', options, async () => {
   const ann = await joinMeeting(await openPreview(browser, server, 'Ann'));
   const url = await copyViewerLink(ann);
