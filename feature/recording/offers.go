@@ -1,10 +1,12 @@
 package recording
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,6 +28,7 @@ type offers struct {
 
 type offer struct {
 	inbox   *connectorcert.Inbox
+	room    string
 	expires time.Time
 }
 
@@ -44,18 +47,29 @@ func (o *offers) create(ctx context.Context, accounts *accounts, dial connectora
 	}); err != nil {
 		return "", err
 	}
+	o.add(k, inbox, time.Now())
+	return proof, nil
+}
+
+// add stores an offer. At the limit, it replaces the oldest offer of the room that has the most, so that one
+// owner cannot lock out the others.
+func (o *offers) add(k sealedFileKey, inbox *connectorcert.Inbox, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	now := time.Now()
 	maps.DeleteFunc(o.open, func(_ string, old offer) bool { return now.After(old.expires) })
 	if len(o.open) >= maxOffers {
-		return "", errBusy
+		counts := map[string]int{}
+		for _, old := range o.open {
+			counts[old.room]++
+		}
+		delete(o.open, slices.MaxFunc(slices.Collect(maps.Keys(o.open)), func(a, b string) int {
+			return cmp.Or(counts[o.open[a].room]-counts[o.open[b].room], o.open[b].expires.Compare(o.open[a].expires))
+		}))
 	}
 	if o.open == nil {
 		o.open = map[string]offer{}
 	}
-	o.open[k.Participant] = offer{inbox, now.Add(offerLifetime)}
-	return proof, nil
+	o.open[k.Participant] = offer{inbox, k.Room, now.Add(offerLifetime)}
 }
 
 // accept uses up an offer, and returns the file key under the connector's own key.

@@ -1,6 +1,7 @@
 package library
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,8 @@ type exporter struct {
 	jobs map[job]Video // queued, running or failed
 	// inBucket has the last parts of those jobs that are not on this node's disk.
 	inBucket map[string]Part
+	// owners has the owner of each queued or running job, or its room if it has no owner.
+	owners map[job]string
 }
 
 type job struct {
@@ -49,7 +52,7 @@ type job struct {
 
 func newExporter(l *Library) *exporter {
 	ctx, cancel := context.WithCancel(context.Background())
-	e := &exporter{library: l, queue: make(chan chain, maxQueuedExports), cancel: cancel, done: make(chan struct{}), jobs: map[job]Video{}, inBucket: map[string]Part{}}
+	e := &exporter{library: l, queue: make(chan chain, maxQueuedExports), cancel: cancel, done: make(chan struct{}), jobs: map[job]Video{}, inBucket: map[string]Part{}, owners: map[job]string{}}
 	go func() {
 		defer close(e.done)
 		for {
@@ -109,21 +112,27 @@ func (e *exporter) enqueue(c chain) error {
 	if e.jobs[j].State == videoPreparing {
 		return nil
 	}
-	select {
-	case e.queue <- c:
-		if e.jobs[j] = (Video{State: videoPreparing}); c.last().InBucket {
-			e.inBucket[j.lastPart] = c.last()
+	owner, own := cmp.Or(c[0].owner, c[0].SavedOwner, c[0].Room), 0
+	for _, other := range e.owners {
+		if other == owner {
+			own++
 		}
-		return nil
-	default:
+	}
+	if free := cap(e.queue) - len(e.queue); own >= free { // an owner leaves as many places as it holds
 		return newUnavailableError("too many videos are being prepared")
 	}
+	e.queue <- c
+	if e.jobs[j], e.owners[j] = (Video{State: videoPreparing}), owner; c.last().InBucket {
+		e.inBucket[j.lastPart] = c.last()
+	}
+	return nil
 }
 
 func (e *exporter) finish(c chain, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	j, log := job{c.last().ID, len(c)}, e.library.cfg.Log
+	delete(e.owners, j)
 	if err == nil {
 		delete(e.jobs, j)
 		delete(e.inBucket, j.lastPart)
