@@ -18,6 +18,7 @@ var (
 	putState = Domain.Query(`INSERT INTO webhook_endpoint (id, due, failures, failing_since, last_error, gone) VALUES (?, ?, ?, ?, ?, ?)
 		ON CONFLICT (id) DO UPDATE SET due = excluded.due, failures = excluded.failures, failing_since = excluded.failing_since, last_error = excluded.last_error, gone = excluded.gone`)
 	getNextEvent  = Domain.Query(`SELECT id, created, due, attempts, body FROM webhook_event WHERE endpoint = ? AND deferred = 0 ORDER BY due, id LIMIT 1`)
+	getNextUrgent = Domain.Query(`SELECT id, created, attempts, body FROM webhook_event WHERE endpoint = ? AND urgent = 1 AND (attempts = 0 OR due <= ?) ORDER BY due, id LIMIT 1`)
 	postponeEvent = Domain.Query(`UPDATE webhook_event SET due = ?, attempts = ?, deferred = 0 WHERE endpoint = ? AND id = ?`)
 	deleteEvent   = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ? AND id = ?`)
 	deleteExpired = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ? AND created < ?`)
@@ -150,9 +151,12 @@ func (c *courier) dropIfDisabled(tx *store.Tx) (int64, error) {
 	return tx.Exec(deleteQueue, c.id())
 }
 
-// findNext returns the first event in line, or a deferred one if that is not due. Only a deferred event has
-// its topic.
+// findNext returns an urgent event that is due, or else the first event in line, or a deferred one if that is
+// not due. Only a deferred event has its topic.
 func (c *courier) findNext(tx *store.Tx, now time.Time) (e event, due int64, err error) {
+	if err = tx.One(getNextUrgent, []any{c.id(), store.Micros(now)}, &e.id, &e.created, &e.attempts, &e.body); !errors.Is(err, store.ErrNone) {
+		return e, store.Micros(now), err
+	}
 	err = tx.One(getNextEvent, []any{c.id()}, &e.id, &e.created, &due, &e.attempts, &e.body)
 	if errors.Is(err, store.ErrNone) || err == nil && e.attempts > 0 && due > store.Micros(now) {
 		if deferred, err := findDeferred(tx, c.id(), c.lastTopic); !errors.Is(err, store.ErrNone) {

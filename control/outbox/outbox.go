@@ -9,11 +9,14 @@
 //   - Delivery is at least once. An endpoint has one request in flight, however many processes share
 //     the database, and any of them delivers the events of the others.
 //   - Dropped events are counted.
-//   - The events of one room or space never displace those of another, and at most 100 go before them.
+//   - The events of one topic, such as a room, never displace those of another, and at most 100 go before
+//     them, except across a [ServerStarted].
+//   - The event of an emergency call goes before all others.
 //   - Nothing of a URL but its host is logged or stored.
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"encoding/json"
@@ -41,13 +44,15 @@ var migrations embed.FS
 var Domain = store.NewDomain("webhooks", migrations)
 
 var (
-	insertEvent = Domain.Query(`INSERT INTO webhook_event (endpoint, id, created, due, attempts, body, topic, deferred) VALUES (?, ?, ?, ?, 0, ?, ?, ?) ON CONFLICT (endpoint, id) DO NOTHING`)
+	insertEvent = Domain.Query(`INSERT INTO webhook_event (endpoint, id, created, due, attempts, body, topic, deferred, urgent) VALUES (?, ?, ?, ?, 0, ?, ?, ?, ?) ON CONFLICT (endpoint, id) DO NOTHING`)
 	countEvents = Domain.Query(`SELECT count(*) FROM webhook_event WHERE endpoint = ?`)
 	listQueues  = Domain.Query(`SELECT endpoint, max(created) FROM webhook_event GROUP BY endpoint`)
 )
 
 const (
 	maxUnwritten = 10_000 // events in memory while the database is unavailable
+	// emergencyReserve is the number of further places in memory that only emergency calls can take.
+	emergencyReserve = 1000
 	// backlogPause follows a write that deferred events, because counting a backlog takes long.
 	backlogPause = 100 * time.Millisecond
 	// shutdownGrace is how long Close delivers, and then how long it writes.
@@ -150,19 +155,15 @@ func signal(c chan struct{}) {
 // its own writes commit with it. It may run again, even after a commit whose confirmation was lost.
 type Condition func(*store.Tx) (bool, error)
 
-// Send queues an event, whose data is encoded as JSON.
-func (o *Outbox) Send(kind string, at time.Time, data any) error {
-	return o.SendIf(kind, at, data, nil)
+// Send queues an event, whose data is encoded as JSON. The topic names the room, account or trunk that causes
+// the event. If it is empty, all events of the kind share one topic.
+func (o *Outbox) Send(topic, kind string, at time.Time, data any) error {
+	return o.SendTo("", topic, kind, at, data, nil)
 }
 
-// SendIf is Send with a condition. Conditions run in the order of the calls, whether or not an
-// endpoint subscribes to the event.
-func (o *Outbox) SendIf(kind string, at time.Time, data any, condition Condition) error {
-	return o.SendTo("", "", kind, at, data, condition)
-}
-
-// SendTo is SendIf for an event that a subscriber also gets, or whose topic is a room. Without a subscriber
-// and without endpoints, it does nothing.
+// SendTo is Send with an optional subscriber, which also gets the event, and an optional condition. Conditions
+// run in the order of the calls, whether or not an endpoint subscribes to the event. Without a subscriber and
+// without endpoints, it does nothing.
 func (o *Outbox) SendTo(subscriber, topic, kind string, at time.Time, data any, condition Condition) error {
 	if subscriber == "" && len(o.couriers) == 0 {
 		return nil
@@ -173,7 +174,12 @@ func (o *Outbox) SendTo(subscriber, topic, kind string, at time.Time, data any, 
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if free := maxUnwritten - len(o.unwritten); free <= 0 || topic != "" && o.unwrittenOf[topic] >= free {
+	topic = cmp.Or(topic, kind)
+	free := maxUnwritten - len(o.unwritten)
+	if kind == emergencyCall {
+		free += emergencyReserve
+	}
+	if o.unwrittenOf[topic] >= free {
 		o.givenUp.Add(1)
 		return nil
 	}
@@ -185,13 +191,7 @@ func (o *Outbox) SendTo(subscriber, topic, kind string, at time.Time, data any, 
 }
 
 func (o *Outbox) write(ctx context.Context) {
-	if err := o.cfg.Store.Update(ctx, func(tx *store.Tx) error {
-		// The event of this start says that earlier meetings are over, so it must not overtake theirs.
-		if _, err := tx.Exec(endDeferrals); err != nil {
-			return err
-		}
-		return o.deleteAbandoned(tx)
-	}); err != nil && ctx.Err() == nil {
+	if err := o.cfg.Store.Update(ctx, o.deleteAbandoned); err != nil && ctx.Err() == nil {
 		o.cfg.Log.Warn("webhook queues not pruned", "err", err)
 	}
 	for last := false; !last; {

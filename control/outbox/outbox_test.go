@@ -76,7 +76,7 @@ func (r *receiver) open(t *testing.T, db *store.Store, e Endpoint, kinds ...stri
 
 func send(t *testing.T, o *Outbox, kinds ...string) {
 	for _, kind := range kinds {
-		if err := o.Send(kind, time.Now(), nil); err != nil {
+		if err := o.Send("", kind, time.Now(), nil); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -6,8 +6,17 @@ import (
 	"github.com/sotto-edge/sotto/internal/storage/store"
 )
 
-// A topic is the room or space of an event. Anyone with a link can cause the events of a room, so no
-// topic may delay or displace those of another.
+// Two kinds of events have a special place in the queue.
+const (
+	// ServerStarted says that all earlier meetings are over, so no event of a meeting may pass it in either
+	// direction. It ends the deferrals of the endpoints that get it.
+	ServerStarted = "server.started"
+	// emergencyCall goes before all other events, unless it is deferred.
+	emergencyCall = "sip.emergency.call"
+)
+
+// A topic is the source of an event, such as a room, a space or a trunk. Anyone with a link or a telephone can
+// cause events, so no topic may delay or displace those of another.
 const (
 	// maxPrompt events of a topic wait in line for an endpoint. The later ones are deferred: they keep their
 	// order, and are sent when no other event is due.
@@ -19,7 +28,7 @@ const (
 var (
 	listBacklogs    = Domain.Query(`SELECT endpoint, count(*), max(deferred) FROM webhook_event WHERE topic = ? GROUP BY endpoint`)
 	getNextDeferred = Domain.Query(`SELECT id, created, topic, body FROM webhook_event WHERE endpoint = ? AND deferred = 1 AND topic > ? ORDER BY topic, due, id LIMIT 1`)
-	endDeferrals    = Domain.Query(`UPDATE webhook_event SET deferred = 0 WHERE deferred = 1`)
+	endDeferrals    = Domain.Query(`UPDATE webhook_event SET deferred = 0 WHERE endpoint = ? AND deferred = 1`)
 	getLargestTopic = Domain.Query(`SELECT topic, count(*) FROM webhook_event WHERE endpoint = ? GROUP BY topic ORDER BY 2 DESC LIMIT 1`)
 	countOfTopic    = Domain.Query(`SELECT count(*) FROM webhook_event WHERE topic = ? AND endpoint = ?`)
 	deleteNewest    = Domain.Query(`DELETE FROM webhook_event WHERE endpoint = ? AND id = (
@@ -36,7 +45,7 @@ type backlogs map[backlogKey]backlog
 // readBacklogs returns the backlogs of the topics of events. It runs before the transaction that writes
 // them, which would otherwise conflict with every delivery.
 func readBacklogs(tx *store.Tx, events []event) (backlogs, error) {
-	found, seen := backlogs{}, map[string]bool{"": true}
+	found, seen := backlogs{}, map[string]bool{}
 	for _, e := range events {
 		if seen[e.topic] {
 			continue
@@ -65,10 +74,17 @@ func (all backlogs) addEvent(tx *store.Tx, endpoint string, e event) (added bool
 	if b.count++; b.count > maxPrompt {
 		b.deferred = 1
 	}
-	if all != nil && e.topic != "" {
+	if all != nil {
 		all[key] = b
 	}
-	_, err = tx.Exec(insertEvent, endpoint, e.id, e.created, e.created, e.body, e.topic, b.deferred)
+	var urgent int64
+	if e.kind == emergencyCall && b.deferred == 0 {
+		urgent = 1
+	}
+	_, err = tx.Exec(insertEvent, endpoint, e.id, e.created, e.created, e.body, e.topic, b.deferred, urgent)
+	if err == nil && e.kind == ServerStarted {
+		_, err = tx.Exec(endDeferrals, endpoint)
+	}
 	return true, err
 }
 

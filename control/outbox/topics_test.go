@@ -35,12 +35,12 @@ func TestBusyRoomDelaysNoOther(t *testing.T) {
 			busy = append(busy, sendMany(t, o, "busy", maxPrompt+20, maxPrompt+30)...)
 			large := sendMany(t, o, "large", 0, maxPrompt+2)
 			sendMany(t, o, "quiet", 0, 1)
-			send(t, o, "emergency")
+			send(t, o, "other")
 			r.respond(http.StatusNoContent, "")
 			time.Sleep(20 * time.Minute)
 			r.attempts = slices.DeleteFunc(r.attempts, func(kind string) bool { return kind == "first" })
 			r.expect(t, slices.Concat(
-				busy[:maxPrompt], large[:maxPrompt], []string{"quiet0", "emergency"},
+				busy[:maxPrompt], large[:maxPrompt], []string{"quiet0", "other"},
 				[]string{busy[maxPrompt], large[maxPrompt], busy[maxPrompt+1], large[maxPrompt+1]}, busy[maxPrompt+2:],
 			)...)
 		})
@@ -122,5 +122,81 @@ func TestFullQueueDropsEventsOfLargestTopic(t *testing.T) {
 		if d.Stats().GivenUp != 3 {
 			t.Errorf("%+v", d.Stats())
 		}
+	})
+}
+
+// leaveBacklog runs a process that ends while a room has deferred events, and returns the room's events.
+func leaveBacklog(t *testing.T, db *store.Store, r *receiver, e Endpoint) []string {
+	r.respond(http.StatusTooManyRequests, "600")
+	o := r.open(t, db, e, "first")
+	time.Sleep(time.Second)
+	busy := sendMany(t, o, "busy", 0, maxPrompt+2)
+	time.Sleep(time.Second)
+	o.Close()
+	r.respond(http.StatusNoContent, "")
+	return busy
+}
+
+func TestUnannouncedStartKeepsEventsDeferred(t *testing.T) {
+	simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
+		busy := leaveBacklog(t, db, r, Endpoint{})
+		r.open(t, db, Endpoint{}, "node.started")
+		time.Sleep(20 * time.Minute)
+		r.expect(t, slices.Concat([]string{"first"}, busy[:maxPrompt], []string{"node.started"}, busy[maxPrompt:])...)
+	})
+}
+
+func TestEmergencyCallOvertakesAllEvents(t *testing.T) {
+	simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
+		busy := leaveBacklog(t, db, r, Endpoint{})
+		r.open(t, db, Endpoint{}, "server.started", "sip.emergency.call")
+		time.Sleep(20 * time.Minute)
+		r.expect(t, slices.Concat([]string{"sip.emergency.call", "first"}, busy, []string{"server.started"})...)
+	})
+}
+
+func TestRetriedEmergencyCallOvertakesAllEvents(t *testing.T) {
+	simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
+		r.respond(http.StatusTooManyRequests, "600")
+		o := r.open(t, db, Endpoint{Name: "named"}, "sip.emergency.call")
+		time.Sleep(time.Second)
+		send(t, o, "other")
+		r.respond(http.StatusNoContent, "")
+		time.Sleep(20 * time.Minute)
+		r.expect(t, "sip.emergency.call", "other")
+	})
+}
+
+func TestTypeIsTheDefaultTopic(t *testing.T) {
+	for _, kind := range []string{"sip.call.ended", "sip.emergency.call"} {
+		simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
+			r.respond(http.StatusTooManyRequests, "600")
+			flood := slices.Repeat([]string{kind}, maxPrompt+2)
+			o := r.open(t, db, Endpoint{}, flood...)
+			time.Sleep(time.Second)
+			send(t, o, "other")
+			r.respond(http.StatusNoContent, "")
+			time.Sleep(20 * time.Minute)
+			r.expect(t, slices.Insert(flood, maxPrompt, "other")...)
+		})
+	}
+}
+
+func TestFullMemoryHasPlaceForEmergencyCall(t *testing.T) {
+	simulate(t, func(t *testing.T, db *store.Store, r *receiver) {
+		o := r.open(t, db, Endpoint{Name: "named", Events: []string{"other", "sip.emergency.call"}})
+		r.respond(http.StatusNoContent, "")
+		free := make(chan struct{})
+		go func() { _ = db.Update(t.Context(), func(*store.Tx) error { <-free; return nil }) }()
+		synctest.Wait()
+		send(t, o, slices.Repeat([]string{"sip.call.ended"}, maxUnwritten)...)
+		send(t, o, "other")
+		for room := range 20 {
+			sendMany(t, o, fmt.Sprint("room", room), 0, maxUnwritten/2)
+		}
+		send(t, o, "sip.emergency.call")
+		close(free)
+		time.Sleep(time.Minute)
+		r.expect(t, "sip.emergency.call", "other")
 	})
 }

@@ -65,7 +65,7 @@ func registerCompliance(m *Messaging, editor spaces.Spaces, journal *compliance.
 }
 
 func (m *Messaging) announceDLPAlert(alert wire.Alert) error {
-	if err := m.cfg.SendWebhook(dlpAlertEvent, alert.Time, alert); err != nil {
+	if err := m.cfg.SendWebhook("dlp:"+alert.Sender, dlpAlertEvent, alert.Time, alert); err != nil {
 		return err
 	}
 	m.cfg.Activity.Add(activity.Entry{

@@ -77,7 +77,7 @@ type Config struct {
 
 	Activity    *activity.Log
 	Usage       *usage.Recorder
-	SendWebhook func(kind string, at time.Time, data any) error
+	SendWebhook func(topic, kind string, at time.Time, data any) error
 	Log         *slog.Logger
 	Metrics     *obs.Metrics
 

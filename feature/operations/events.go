@@ -102,9 +102,9 @@ func (e *Events) Witness(event signaling.LifeEvent) {
 	e.listener.Witness(event)
 }
 
-// SendWebhook queues an event for the configured receivers, if there are any.
-func (e *Events) SendWebhook(kind string, at time.Time, data any) error {
-	return e.webhooks.Send(kind, at, data)
+// SendWebhook queues an event for the configured receivers, if there are any. See [outbox.Outbox.Send].
+func (e *Events) SendWebhook(topic, kind string, at time.Time, data any) error {
+	return e.webhooks.Send(topic, kind, at, data)
 }
 
 // SetServing records whether this process is the one that serves. Only that one records a stop.

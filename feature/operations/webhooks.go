@@ -54,7 +54,7 @@ func newWebhooks(cfg EventsConfig, announceStart bool) (*outbox.Outbox, error) {
 		obs.Expose(cfg.Metrics, "sotto_webhooks", func() (webhook.Stats, error) { return s.Stats(), nil })
 	}
 	if announceStart {
-		err = s.SendTo(outbox.AllSubscribers, "", "server.started", time.Now(), struct{}{}, nil)
+		err = s.SendTo(outbox.AllSubscribers, "", outbox.ServerStarted, time.Now(), struct{}{}, nil)
 	}
 	return s, err
 }

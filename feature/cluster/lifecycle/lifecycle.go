@@ -7,6 +7,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync/atomic"
@@ -148,7 +149,7 @@ func (r *Reporter) reportTransition(t transition) {
 
 // sendIf queues an event whose condition depends on the record with the given key.
 func (r *Reporter) sendIf(kind string, at time.Time, data eventData, key string, condition func(*store.Tx, record) (bool, error)) {
-	if err := r.cfg.Outbox.SendTo(data.application, data.Room, kind, at, data, func(tx *store.Tx) (bool, error) {
+	if err := r.cfg.Outbox.SendTo(data.application, cmp.Or(data.Room, "node:"+data.Node), kind, at, data, func(tx *store.Tx) (bool, error) {
 		old, err := readRecord(tx, key)
 		if err != nil {
 			return false, err

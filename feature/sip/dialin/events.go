@@ -19,9 +19,11 @@ func (p *Phones) receiveEvent(e phonelink.Event) {
 		cdr       store.CDR
 		alert     fraud.Alert
 		emergency store.EmergencyCall
+		topic     string
 	)
 	switch {
 	case e.Type == phonelink.EventCallEnded && json.Unmarshal(e.Data, &cdr) == nil:
+		topic = chooseCallTopic(cdr)
 		countCall(p.cfg.Usage, cdr)
 		if cdr.ApplicationCall != "" {
 			p.reportHangup(signaling.Hangup{Room: cdr.Room, Call: cdr.ApplicationCall, StartedAt: cdr.StartedAt})
@@ -39,6 +41,7 @@ func (p *Phones) receiveEvent(e phonelink.Event) {
 		})
 	case e.Type == phonelink.EventEmergencyCall && json.Unmarshal(e.Data, &emergency) == nil:
 		entry := activity.Entry{Kind: activity.Security, Event: e.Type, Actor: cmp.Or(emergency.User, "account:"+emergency.Account), Object: emergency.ID}
+		topic = "emergency:" + entry.Actor // apart from the caller's other calls, whose backlog would defer it
 		if !emergency.Routed {
 			entry.Outcome = activity.Refused
 		}
@@ -47,9 +50,20 @@ func (p *Phones) receiveEvent(e phonelink.Event) {
 		p.cfg.Log.Warn("unknown or malformed event from a SIP gateway", "type", e.Type)
 		return
 	}
-	if err := p.cfg.SendWebhook(e.Type, e.Time, e.Data); err != nil {
+	if err := p.cfg.SendWebhook(topic, e.Type, e.Time, e.Data); err != nil {
 		p.cfg.Log.Error("webhook not sent", "err", err)
 	}
+}
+
+// chooseCallTopic returns the webhook topic of a call. It is never the calling number, which a caller can vary.
+func chooseCallTopic(cdr store.CDR) string {
+	switch {
+	case cdr.Room != "":
+		return cdr.Room
+	case cdr.Account != "":
+		return "account:" + cdr.Account
+	}
+	return "trunk:" + cdr.Trunk
 }
 
 // countCall counts a call between people once, by the leg of its caller.
