@@ -95,7 +95,7 @@ func (c *call) encodeCheckpoint() (store.Checkpoint, error) {
 		Membership: member, SendsTones: c.line.sendsTones.Load(),
 		Name: c.pair.describeParty().Name, Language: c.party.language, GuessGroup: c.party.guesser.group, GuessCaller: c.party.guesser.caller,
 	})
-	return store.Checkpoint{ID: c.id, Body: body}, err
+	return store.Checkpoint{ID: c.id, Body: body, Emergency: c.isEmergency()}, err
 }
 
 // adoption is a claimed call that has yet to be resumed.
@@ -136,6 +136,9 @@ func (g *Gateway) adoptCall(claimed store.Checkpoint, aliveAt time.Time) (adopti
 	c := g.newCallFromRecord(saved.Record)
 	c.state, c.maxDuration, c.membership, c.earlierMedia = stateResuming, saved.MaxDuration, saved.Membership, saved.Record.Media
 	c.line.sendsTones.Store(saved.SendsTones)
+	if claimed.Emergency { // the CDR of a PSAP callback does not say so
+		c.emergency.Store(true)
+	}
 	c.party = party{
 		name: saved.Name, language: saved.Language, account: saved.Record.Account, guesser: guesser{saved.GuessGroup, saved.GuessCaller},
 	}

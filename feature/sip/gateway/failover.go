@@ -41,10 +41,12 @@ type failover struct {
 	savedAt map[*call]time.Time
 	leases  leaseWatch
 	failing bool
+
+	isConnected func() bool // to the appliance
 }
 
 func newFailover(g *Gateway) *failover {
-	f := &failover{g: g, woken: make(chan struct{}, 1)}
+	f := &failover{g: g, woken: make(chan struct{}, 1), isConnected: g.cfg.Link.Connected}
 	f.synced.Store(new(make(chan struct{})))
 	return f
 }
@@ -72,11 +74,9 @@ func (f *failover) awaitSync(c *call) bool {
 // run syncs until the context ends.
 func (f *failover) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		state := store.LeaseBusy
-		if f.g.cfg.Store.Shared() && f.leases.hasReadyPeer() && isCutOff(f.g.calls.list()) {
+		state, _ := f.measureCapacity()
+		if f.hasSuccessor() && isCutOff(f.g.calls.list()) {
 			state = store.LeaseReleased
-		} else if f.countClaimable() > 0 {
-			state = store.LeaseReady
 		}
 		if f.sync(state) && state != store.LeaseReleased {
 			f.claimCalls()
@@ -152,41 +152,53 @@ func (f *failover) saveCheckpoints(ctx context.Context, now time.Time, state str
 	return f.g.cfg.Store.RenewLease(ctx, now, state, changed)
 }
 
-// countClaimable returns how many calls this gateway can take over at once.
-func (f *failover) countClaimable() int {
-	if !f.g.cfg.Link.Connected() {
-		return 0
+// measureCapacity returns the state of this gateway's lease, and how many calls it can take over at
+// once besides emergency calls.
+func (f *failover) measureCapacity() (state string, limit int) {
+	if !f.isConnected() {
+		return store.LeaseBusy, 0
 	}
-	return min(claimBatch, f.g.calls.countFree())
+	if free := f.g.calls.countFree(); free > 0 {
+		return store.LeaseReady, min(claimBatch, free)
+	}
+	return store.LeaseFull, 0
+}
+
+// hasSuccessor reports whether another gateway would take over one of this gateway's calls.
+func (f *failover) hasSuccessor() bool {
+	return f.g.cfg.Store.Shared() && f.leases.hasPeerFor(f.g.calls.list())
 }
 
 func (f *failover) claimCalls() {
 	for _, w := range f.leases.others {
-		limit := f.countClaimable()
-		// The lock on the data directory shows that other owners of an SQLite database have exited.
-		if limit <= 0 || f.g.cfg.Store.Shared() && (!f.leases.isExpired(w) || f.g.cfg.Store.Peers.MayBeCutOff(w.Lease)) {
-			continue
-		}
-		// The lease of a new owner must be stored before its calls are, or a crash would strand them.
-		ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
-		err := f.g.cfg.Store.RenewLease(ctx, time.Now(), store.LeaseReady, nil)
-		var claimed []store.Checkpoint
-		if err == nil {
-			claimed, err = f.g.cfg.Store.ClaimCheckpoints(ctx, w.Lease, limit)
-		}
-		cancel()
-		if err != nil {
-			f.g.log.Warn("sip: claiming calls failed", "error", err)
-		}
-		f.adoptCalls(claimed, w.RenewedAt)
+		f.adoptCalls(f.claimBatchOf(w), w.RenewedAt)
 	}
+}
+
+// claimBatchOf claims the next calls of a lease, if it has expired.
+func (f *failover) claimBatchOf(w watchedLease) (claimed []store.Checkpoint) {
+	state, limit := f.measureCapacity()
+	// The lock on the data directory shows that other owners of an SQLite database have exited.
+	if state == store.LeaseBusy || f.g.cfg.Store.Shared() && (!f.leases.isExpired(w) || f.g.cfg.Store.Peers.MayBeCutOff(w.Lease)) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), syncTimeout)
+	defer cancel()
+	// The lease of a new owner must be stored before its calls are, or a crash would strand them.
+	err := f.g.cfg.Store.RenewLease(ctx, time.Now(), state, nil)
+	if err == nil {
+		claimed, err = f.g.cfg.Store.ClaimCheckpoints(ctx, w.Lease, limit)
+	}
+	if err != nil {
+		f.g.log.Warn("sip: claiming calls failed", "error", err)
+	}
+	return claimed
 }
 
 // handOver offers the calls of a stopping gateway to the others, and carries them until they are
 // claimed. If restarting is set, it leaves the unclaimed ones to the next process.
 func (f *failover) handOver(restarting bool) {
-	hasPeer := func() bool { return f.g.cfg.Store.Shared() && f.leases.hasReadyPeer() }
-	if !restarting && !hasPeer() {
+	if !restarting && !f.hasSuccessor() {
 		return
 	}
 	f.savedAt = nil // so that the packet counts are current
@@ -194,7 +206,7 @@ func (f *failover) handOver(restarting bool) {
 		if !f.sync(store.LeaseReleased) {
 			return
 		}
-		if len(f.savedAt) == 0 || !hasPeer() || time.Now().After(deadline) {
+		if len(f.savedAt) == 0 || !f.hasSuccessor() || time.Now().After(deadline) {
 			break
 		}
 	}
@@ -235,9 +247,11 @@ func (w *leaseWatch) isExpired(l watchedLease) bool {
 	return l.State == store.LeaseReleased || w.observedAt.Sub(l.since) >= leaseTimeout
 }
 
-func (w *leaseWatch) hasReadyPeer() bool {
+// hasPeerFor reports whether a live gateway would take over one of the calls.
+func (w *leaseWatch) hasPeerFor(calls []*call) bool {
+	hasEmergency := slices.ContainsFunc(calls, func(c *call) bool { return c.isEmergency() && c.isAnswered() })
 	for _, l := range w.others {
-		if l.State == store.LeaseReady && !w.isExpired(l) {
+		if (l.State == store.LeaseReady || l.State == store.LeaseFull && hasEmergency) && !w.isExpired(l) {
 			return true
 		}
 	}

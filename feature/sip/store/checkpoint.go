@@ -17,7 +17,8 @@ var ErrMoved = errors.New("sip store: the call has moved to another gateway")
 // Values of Lease.State.
 const (
 	LeaseReady    = "ready"    // the owner can take calls over
-	LeaseBusy     = "busy"     // it cannot
+	LeaseFull     = "full"     // it can take over only emergency calls
+	LeaseBusy     = "busy"     // it can take over none
 	LeaseReleased = "released" // it is stopping, and others may claim its calls at once
 )
 
@@ -31,8 +32,9 @@ type Lease struct {
 // Checkpoint is what a gateway needs to resume a call. It is stored encrypted, until the CDR with the
 // same ID replaces it.
 type Checkpoint struct {
-	ID   string
-	Body []byte // nil if the stored one could not be decrypted
+	ID        string
+	Body      []byte // nil if the stored one could not be decrypted
+	Emergency bool   // the call is claimed first, and whatever the limit
 }
 
 var (
@@ -42,10 +44,12 @@ var (
 	selectLease  = Domain.Query(`SELECT renewed_at, state FROM sip_leases WHERE owner = ?`)
 	deleteLease  = Domain.Query(`DELETE FROM sip_leases WHERE owner = ?`)
 
-	upsertCheckpoint = Domain.Query(`INSERT INTO sip_checkpoints (id, owner, body) VALUES (?, ?, ?)
-		ON CONFLICT (id) DO UPDATE SET body = excluded.body WHERE sip_checkpoints.owner = excluded.owner`)
-	selectCheckpoints     = Domain.Query(`SELECT id, body FROM sip_checkpoints WHERE owner = ? LIMIT ?`)
-	selectCheckpoint      = Domain.Query(`SELECT id, body FROM sip_checkpoints WHERE owner = ? AND id = ?`)
+	upsertCheckpoint = Domain.Query(`INSERT INTO sip_checkpoints (id, owner, body, emergency) VALUES (?, ?, ?, ?)
+		ON CONFLICT (id) DO UPDATE SET body = excluded.body, emergency = excluded.emergency
+		WHERE sip_checkpoints.owner = excluded.owner`)
+	selectCheckpoints     = Domain.Query(`SELECT id, body, emergency FROM sip_checkpoints WHERE owner = ? AND NOT emergency LIMIT ?`)
+	selectEmergencyCalls  = Domain.Query(`SELECT id, body, emergency FROM sip_checkpoints WHERE owner = ? AND emergency`)
+	selectCheckpoint      = Domain.Query(`SELECT id, body, emergency FROM sip_checkpoints WHERE owner = ? AND id = ?`)
 	selectCheckpointIDs   = Domain.Query(`SELECT id FROM sip_checkpoints WHERE owner = ?`)
 	selectCheckpointOwner = Domain.Query(`SELECT owner FROM sip_checkpoints WHERE id = ?`)
 	claimCheckpoint       = Domain.Query(`UPDATE sip_checkpoints SET owner = ? WHERE id = ?`)
@@ -66,7 +70,7 @@ func (s *Store) RenewLease(ctx context.Context, now time.Time, state string, cha
 		for _, c := range changed {
 			err := tx.One(selectCDRBody, []any{c.ID}, new(string))
 			if errors.Is(err, db.ErrNone) {
-				_, err = tx.Exec(upsertCheckpoint, c.ID, s.owner, s.aead.Seal(nil, nil, c.Body, labelCheckpoint(c.ID)))
+				_, err = tx.Exec(upsertCheckpoint, c.ID, s.owner, s.aead.Seal(nil, nil, c.Body, labelCheckpoint(c.ID)), c.Emergency)
 			}
 			if err != nil {
 				return err
@@ -100,9 +104,9 @@ func scanLease(r db.Row) (l Lease, err error) {
 	return l, err
 }
 
-// ClaimCheckpoints takes over up to limit calls of a lease, unless it has changed since ReadLeases
-// returned it. Each call goes to one owner, together with its other leg.
-// A lease without further calls is deleted.
+// ClaimCheckpoints takes over all emergency calls of a lease and then up to limit others, unless the
+// lease has changed since ReadLeases returned it. Each call goes to one owner, together with its other
+// leg. The lease is deleted if it had fewer other calls than the limit.
 func (s *Store) ClaimCheckpoints(ctx context.Context, from Lease, limit int) (claimed []Checkpoint, err error) {
 	err = s.db.Update(ctx, func(tx *db.Tx) error {
 		claimed = nil
@@ -116,10 +120,15 @@ func (s *Store) ClaimCheckpoints(ctx context.Context, from Lease, limit int) (cl
 		case state != from.State || state != LeaseReleased && renewed != db.Micros(from.RenewedAt):
 			return nil
 		}
-		found, err := readCheckpoints(tx, s.aead, selectCheckpoints, from.Owner, limit)
-		if err == nil {
-			found, err = addPartners(tx, s.aead, from.Owner, found)
+		emergencies, err := readCheckpoints(tx, s.aead, selectEmergencyCalls, from.Owner)
+		if err != nil {
+			return err
 		}
+		others, err := readCheckpoints(tx, s.aead, selectCheckpoints, from.Owner, limit)
+		if err != nil {
+			return err
+		}
+		found, err := addPartners(tx, s.aead, from.Owner, slices.Concat(emergencies, others))
 		if err != nil {
 			return err
 		}
@@ -128,7 +137,7 @@ func (s *Store) ClaimCheckpoints(ctx context.Context, from Lease, limit int) (cl
 				return err
 			}
 		}
-		if claimed = found; len(found) < limit {
+		if claimed = found; len(others) < limit {
 			_, err = tx.Exec(deleteLease, from.Owner)
 		}
 		return err
@@ -158,7 +167,7 @@ func addPartners(tx *db.Tx, aead cipher.AEAD, owner string, found []Checkpoint) 
 func readCheckpoints(tx *db.Tx, aead cipher.AEAD, query db.Query, args ...any) ([]Checkpoint, error) {
 	return db.All(tx, query, args, func(r db.Row) (c Checkpoint, err error) {
 		var sealed []byte
-		if err = r.Scan(&c.ID, &sealed); err == nil {
+		if err = r.Scan(&c.ID, &sealed, &c.Emergency); err == nil {
 			c.Body, _ = aead.Open(nil, nil, sealed, labelCheckpoint(c.ID)) // one damaged row must not strand the others
 		}
 		return c, err

@@ -19,7 +19,7 @@ func TestCallHasOneOwnerAndOneCDR(t *testing.T) {
 		ctx, database, now := t.Context(), e.Fresh(t), time.Now()
 		first, second := openStore(t, database), openStore(t, database)
 		secret := []byte("join token")
-		calls := []Checkpoint{{"a", secret}, {"b", secret}}
+		calls := []Checkpoint{{ID: "a", Body: secret}, {ID: "b", Body: secret}}
 		readLease := func() Lease {
 			t.Helper()
 			leases, _, err := second.ReadLeases(ctx, false)
@@ -65,6 +65,32 @@ func TestCallHasOneOwnerAndOneCDR(t *testing.T) {
 		}
 		if page, _, err := first.CDRs(ctx, CDRFilter{}); err != nil || len(page) != 1 || page[0].Gateway != "second" {
 			t.Errorf("CDRs %+v, error %v", page, err)
+		}
+	})
+}
+
+func TestEmergencyCallsAreClaimedFirstAndBeyondTheLimit(t *testing.T) {
+	storetest.Each(t, func(t *testing.T, e storetest.Engine) {
+		ctx, database := t.Context(), e.Fresh(t)
+		first, second := openStore(t, database), openStore(t, database)
+		save := func(calls ...Checkpoint) { must.Succeed(t, first.RenewLease(ctx, time.Now(), LeaseReleased, calls)) }
+		claim := func(limit int) (ids []string) {
+			for _, c := range must.Get(second.ClaimCheckpoints(ctx, Lease{Owner: first.owner, State: LeaseReleased}, limit))(t) {
+				ids = append(ids, c.ID)
+			}
+			return ids
+		}
+		save(Checkpoint{ID: "a"}, Checkpoint{ID: "b"}, Checkpoint{ID: "caller"}, Checkpoint{ID: "psap"})
+		save(Checkpoint{ID: "psap", Body: []byte(`{"pair":{"partner":"caller"}}`), Emergency: true})
+		if got := claim(0); !slices.Equal(got, []string{"psap", "caller"}) {
+			t.Errorf("without capacity: claimed %v", got)
+		}
+		save(Checkpoint{ID: "z", Emergency: true})
+		if got := claim(1); len(got) != 2 || got[0] != "z" {
+			t.Errorf("with capacity for one call: claimed %v", got)
+		}
+		if got := claim(2); len(got) != 1 {
+			t.Errorf("the remaining call: claimed %v", got)
 		}
 	})
 }

@@ -61,7 +61,7 @@ func TestPartnersAreClaimedTogether(t *testing.T) {
 	ctx, file := t.Context(), filepath.Join(t.TempDir(), "sip.db")
 	first, second := openStore(t, file), openStore(t, file)
 	leg := func(id, partner string) Checkpoint {
-		return Checkpoint{id, []byte(`{"pair":{"partner":"` + partner + `"}}`)}
+		return Checkpoint{ID: id, Body: []byte(`{"pair":{"partner":"` + partner + `"}}`)}
 	}
 	must.Succeed(t, first.RenewLease(ctx, time.Now(), LeaseReleased, []Checkpoint{leg("a1", "a2"), leg("b1", "b2"), leg("a2", "a1"), leg("b2", "b1")}))
 	for range 2 {

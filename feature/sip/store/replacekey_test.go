@@ -22,7 +22,7 @@ func TestReplacedKeyOpensEverything(t *testing.T) {
 			before.PutAccount(ctx, Account{Username: "desk", Password: "classified-desk"}),
 			before.Bindings.Save(ctx, map[string][]Binding{"desk": {{Contact: "sip:desk@192.0.2.1"}}}),
 			before.Peers.Publish(ctx, []string{"sip:192.0.2.2"}),
-			before.RenewLease(ctx, now, LeaseReady, []Checkpoint{{"call", []byte("join token")}}),
+			before.RenewLease(ctx, now, LeaseReady, []Checkpoint{{ID: "call", Body: []byte("join token")}}),
 			before.Spool.Add(CDR{ID: "spooled", StartedAt: now}))
 		if before.Shared() {
 			if err := ReplaceKey(ctx, next, old.Key); !errors.Is(err, ErrInUse) {
