@@ -3,6 +3,7 @@ package push
 import (
 	"context"
 	"net/http"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -97,6 +98,43 @@ func TestBusySpaceLeavesASmallBacklog(t *testing.T) {
 			f.Errorf("%d messages cause %d push messages, of which %d have a topic", messages, sent, google.withTopic)
 		}
 	})
+}
+
+func TestReadsElsewhereLeaveRoomForMissedCalls(t *testing.T) {
+	policy, start, stored := newCollapsePolicy(), time.Unix(1_800_000_000, 0), 0
+	for minute := range int64(timeToLive / time.Minute) {
+		if policy.takeAllowance("phone", wire.PushMessage{Space: spaceID}, minute, start.Add(time.Duration(minute)*time.Minute)) {
+			stored++
+		}
+	}
+	if stored > 80 {
+		t.Errorf("an offline device has %d push messages without a topic", stored)
+	}
+}
+
+func TestDeviceBeyondItsTotalIsStillNotified(t *testing.T) {
+	each(t, func(f *fixture) {
+		const messages = deviceBurst + 15
+		google := f.useGoogle()
+		for range messages {
+			last := f.chat(1, time.Second)
+			must.Succeed(f, f.spaces.Spaces.Configure(f.Context(), bob, spaceID, wire.Settings{Read: last.Sequence}))
+		}
+		if google.prompt != messages || google.withTopic == 0 {
+			f.Errorf("%d of %d push messages arrive at once, and %d have a topic", google.prompt, messages, google.withTopic)
+		}
+	})
+}
+
+func TestRepeatsLeaveRoomForFirstNotifications(t *testing.T) {
+	policy, now := newCollapsePolicy(), time.Unix(1_800_000_000, 0)
+	for space := range 20 {
+		for i := range uncollapsedBurst {
+			if !policy.takeAllowance("phone", wire.PushMessage{Space: strconv.Itoa(space)}, 0, now) && i == 0 {
+				t.Errorf("the first notification of space %d has a topic", space)
+			}
+		}
+	}
 }
 
 func TestVAPIDTokenIsReused(t *testing.T) {

@@ -15,6 +15,12 @@ const (
 	// uncollapsedInterval.
 	uncollapsedBurst    = 5
 	uncollapsedInterval = 6 * time.Hour
+	// All spaces of a device share deviceBurst of them, and then one in each deviceInterval. That is 78
+	// within timeToLive, which leaves room for missed calls.
+	deviceBurst    = 30
+	deviceInterval = 30 * time.Minute
+	// deviceReserve is the part of deviceBurst that only the first notification of a space may use.
+	deviceReserve = 20
 	// maxAllowances bounds the memory. An allowance that is evicted starts again in full.
 	maxAllowances = 2 * maxQueued
 )
@@ -24,12 +30,14 @@ const (
 // Google's push service limits both kinds. It delivers a device 20 push messages with a topic, and
 // then one in three minutes. It delivers the others at once, but discards all that it keeps for an
 // offline device when there are 100. So the first notifications of a space have no topic, and only
-// those that repeat them have one. Calls never have one.
+// those that repeat them have one. A read may come from another device, so each device also has a
+// total that reads do not refill. Calls never have a topic.
 //
 // It is not safe for concurrent use.
 type collapsePolicy struct {
 	seed       maphash.Seed
 	allowances ratelimit.Keyed[uint64, allowance] // by the hash of an allowanceKey
+	devices    *ratelimit.Keyed[string, rate.Limiter]
 }
 
 // allowanceKey counts mentions apart, so that other messages do not delay them.
@@ -44,7 +52,9 @@ type allowance struct {
 }
 
 func newCollapsePolicy() *collapsePolicy {
-	return &collapsePolicy{seed: maphash.MakeSeed(), allowances: ratelimit.Keyed[uint64, allowance]{
+	devices := ratelimit.NewBuckets[string](maxAllowances, rate.Every(deviceInterval), deviceBurst)
+	devices.CanEvict = func(*rate.Limiter) bool { return true }
+	return &collapsePolicy{seed: maphash.MakeSeed(), devices: devices, allowances: ratelimit.Keyed[uint64, allowance]{
 		MaxKeys:  maxAllowances,
 		New:      func() *allowance { return new(allowance) },
 		IsIdle:   func(a *allowance, now time.Time) bool { return ratelimit.IsRefilled(a.bucket, now) },
@@ -59,5 +69,9 @@ func (p *collapsePolicy) takeAllowance(device string, message wire.PushMessage, 
 	if a.bucket == nil || a.read != read {
 		*a = allowance{read, rate.NewLimiter(rate.Every(uncollapsedInterval), uncollapsedBurst)}
 	}
-	return a.bucket.AllowN(now, 1)
+	total, needed := p.devices.Get(device, now), 1.0
+	if !ratelimit.IsRefilled(a.bucket, now) {
+		needed += deviceReserve
+	}
+	return total.TokensAt(now) >= needed && a.bucket.AllowN(now, 1) && total.AllowN(now, 1)
 }
