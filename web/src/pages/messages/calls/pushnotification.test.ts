@@ -4,7 +4,7 @@ import { showCallNotification } from './pushnotification';
 
 const data = { path: '/messages', sequence: 7 };
 
-afterEach(() => void vi.useRealTimers());
+afterEach(() => void vi.useRealTimers().unstubAllGlobals());
 
 /** Returns the notification that remains after the push messages. */
 async function pushStates(states: string[], shown: object[] = [], sequence = data.sequence): Promise<object | undefined> {
@@ -27,6 +27,19 @@ test('a ring that arrives after its outcome is ignored', async () => {
   const shown: object[] = [];
   expect(await pushStates(['missed', 'ringing'], shown)).toMatchObject({ title: texts.callMissed, silent: true });
   expect(await pushStates(['ringing'], shown, data.sequence + 1)).toMatchObject({ title: texts.call, renotify: true });
+});
+
+test('a late ring is ignored although its outcome has been dismissed', async () => {
+  let stored: Response | undefined;
+  vi.stubGlobal('caches', { match: async () => stored?.clone(), open: async () => ({ put: async (_: string, response: Response) => { stored = response; } }) });
+  await pushStates(['missed']);
+  await pushStates(['declined'], [], data.sequence - 1);
+  const late = await pushStates(['ringing']);
+  expect(late).toMatchObject({ title: texts.callMissed, silent: true });
+  expect(late).not.toHaveProperty('requireInteraction');
+  expect(await pushStates(['ringing'], [], data.sequence + 1)).toMatchObject({ title: texts.call });
+  vi.setSystemTime(Date.now() + 5 * 60_000);
+  expect(await pushStates(['ringing'])).toMatchObject({ title: texts.call });
 });
 
 test('the late outcome of an earlier call does not end a ring', async () => {

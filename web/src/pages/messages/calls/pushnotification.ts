@@ -2,6 +2,7 @@
 
 import type english from '../../../ui/text/en/push.json';
 import { replaceNotification } from '../replacenotification';
+import { isRecent, readOutcomes, saveOutcome, type Outcome } from './outcomestore';
 
 export const tagCall = (space: string): string => `call ${space}`;
 
@@ -15,16 +16,10 @@ interface CallPush {
 /** The `data` of a call's notification. `shownAt` is in milliseconds since 1970. */
 type CallData = CallPush['data'] & { readonly shownAt?: number };
 
-/**
- * Push messages can overtake each other by up to the lifetime of a ring. An older notification says
- * nothing about the order, because a restored appliance may reuse sequence numbers.
- */
-const reorderWindowMs = 60_000;
-
 /** Reports whether a notification is of a later call, or is the outcome of the call that would ring. */
 function supersedes(shown: Notification, { state, data }: CallPush): boolean {
   const { sequence = 0, shownAt = 0 } = (shown.data ?? {}) as Partial<CallData>;
-  if (Math.abs(Date.now() - shownAt) > reorderWindowMs) return false;
+  if (!isRecent(shownAt)) return false;
   return sequence > data.sequence || (sequence === data.sequence && state === 'ringing' && shown.silent === true);
 }
 
@@ -38,10 +33,17 @@ export async function showCallNotification(registration: ServiceWorkerRegistrati
     const { title, body, silent, requireInteraction } = later;
     return replaceNotification(registration, title, { ...options, data: later.data, body, silent, requireInteraction });
   }
+  const showOutcome = (outcome: Outcome): Promise<void> => {
+    const title = outcome.state === 'missed' ? texts.callMissed : outcome.state === 'declined' ? texts.callDeclined : texts.callAnswered;
+    return replaceNotification(registration, title, { ...options, data: outcome.data, silent: true });
+  };
   if (state !== 'ringing') {
-    const title = state === 'missed' ? texts.callMissed : state === 'declined' ? texts.callDeclined : texts.callAnswered;
-    return replaceNotification(registration, title, { ...options, silent: true });
+    const outcome = { ...push, data: options.data };
+    await showOutcome(outcome);
+    return saveOutcome(outcome);
   }
+  const dismissed = (await readOutcomes()).find((outcome) => outcome.space === push.space && outcome.data.sequence >= data.sequence);
+  if (dismissed) return showOutcome(dismissed);
   // An open page may have announced the call, with the caller's name. A silent notification is
   // the outcome of an earlier call.
   const announced = current.find((shown) => !shown.silent && (shown.data as CallData | null)?.sequence === data.sequence);
