@@ -463,7 +463,7 @@ func (d decision) checkViewerAccess(p Principal, link string) *wire.Error {
 
 // checkViewerClosure refuses a new viewer whose link a removed person may have.
 func (d decision) checkViewerClosure(p Principal, link string) *wire.Error {
-	if link != "" && d.removals.FindLink(link).IsClosed || link == "" && d.room.admission.getRestrictions().coversToken(removal.ClosedLinks, p.credential) {
+	if link != "" && d.removals.FindLink(link).IsClosed || link == "" && d.room.admission.getRestrictions().closesToken(p.credential) {
 		return refuse(wire.RoomLocked, "the viewer link admits no new viewers", "ask a host for a new viewer link").WithCause(causes.LinkClosed)
 	}
 	return nil

@@ -3,6 +3,7 @@ package signaling
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,12 +104,26 @@ func (o *ownerRules) applyOwnership(current ownership) {
 			sess.report(&wire.Updated{Participant: sess.describe()})
 		}
 	}
-	for _, sess := range r.admission.removals.departed { // the sweep covers those who are present
-		if account := sess.principal.Account; before.members.Includes(account) && current.excludes(account) {
-			r.broadcast.restrictViewers(&sess.principal, "")
-			r.admission.removals.saveLater()
+	if o.hasLostLinkHolder(before.members) {
+		r.broadcast.restrictLinks("")
+		r.admission.removals.saveLater()
+	}
+}
+
+// hasLostLinkHolder reports whether the space has lost a member who may have a viewer link. During a broadcast that
+// is any member, because a node does not know who left before a restart or a takeover. The sweep covers those who
+// are present.
+func (o *ownerRules) hasLostLinkHolder(before membership.Members) bool {
+	if o.room.broadcast.audience != nil {
+		for account := range before {
+			if o.excludes(account) {
+				return true
+			}
 		}
 	}
+	return slices.ContainsFunc(o.room.admission.removals.departed, func(sess *Session) bool {
+		return before.Includes(sess.principal.Account) && o.excludes(sess.principal.Account)
+	})
 }
 
 // hasSpace reports whether a space owns the room. It takes the room's lock.

@@ -10,6 +10,7 @@ import (
 	"github.com/sotto-edge/sotto/internal/auth/id"
 	"github.com/sotto-edge/sotto/internal/auth/token"
 	"github.com/sotto-edge/sotto/signaling/credential"
+	"github.com/sotto-edge/sotto/signaling/internal/removal"
 	"github.com/sotto-edge/sotto/signaling/wire"
 )
 
@@ -106,7 +107,11 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	revoked := earlier.credential.FindEnd(ctx, r.svc.cfg.Grants)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch v, isCurrent := j.decideReturn(p, &earlier, revoked); {
+	v, isCurrent := j.decideReturn(p, &earlier, revoked)
+	if v.final != nil && !earlier.expired {
+		j.recordEndedCredential(*p, earlier, revoked)
+	}
+	switch {
 	case v.final != nil && automatic:
 		return v.refusal
 	case v.final != nil && p.telephone.is: // a gateway that resumes a call does not mark its join as automatic
@@ -120,6 +125,22 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 	}
 	j.continueAdmission(p, earlier)
 	return nil
+}
+
+// recordEndedCredential does what the sweep would have done, had the bearer of a rejoin token been present when its
+// credential ended. The record keeps the token from closing the viewer links twice. The room's lock is held.
+func (j *roomRejoins) recordEndedCredential(p Principal, earlier earlierAdmission, revoked grant.Cause) {
+	a, admission := &j.room.admission, earlier.credential.Admission
+	p.pass, p.credential = earlier.pass, earlier.credential
+	cause := cmp.Or(revoked, a.owner.findEnd(&p))
+	if r, recorded := a.removals.Find(admission.Person); cause == "" || !p.isPerson() || recorded && r.Cause.IsRemoval() ||
+		a.removals.IsPersonForgotten(admission.Person, earlier.issuedAtMs) ||
+		a.removals.EndsMeeting(admission.AtMs) || !a.access.meeting.includes(p.credential.Meeting) {
+		return
+	}
+	a.removals.record(removal.Record{Key: admission.Person, Cause: removal.Cause(cause), AtMs: time.Now().UnixMilli()})
+	j.room.broadcast.restrictViewers(&p, "")
+	a.removals.saveLater()
 }
 
 // limitRole takes away a role that the join token no longer grants. The room's lock is held.

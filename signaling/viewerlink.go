@@ -46,6 +46,9 @@ func (l *roomViewerLink) handleRequest(ctx context.Context, op *roomgate.Operati
 	if refusal := host.limitRoomEvents(); refusal != nil {
 		return nil, refusal
 	}
+	if links := (plaintextLinks{l.room}); (q.Revoke || q.Reopen) && links.hasEntry(q.Link) {
+		return links.handleRequest(ctx, op, host, q)
+	}
 	if !e2eeformat.IsViewerLinkID(q.Link) {
 		return nil, refuse(wire.BadRequest, "field link: want the ID of a viewer link", "")
 	}

@@ -17,9 +17,15 @@ func (b *roomBroadcast) restrictViewers(removed *Principal, choice wire.Audience
 	if !removed.isPerson() || removed.application != nil || choice == wire.AudienceKeep {
 		return
 	}
+	b.restrictLinks(choice)
+}
+
+// restrictLinks closes the links that exist, or revokes them. The caller stores the records.
+func (b *roomBroadcast) restrictLinks(choice wire.AudienceChoice) {
 	a, link := &b.room.admission, b.room.encryption.group.Link.ID()
 	epoch := a.access.meeting.lastEpoch
-	now := removal.Restriction{Epoch: epoch, AtMs: max(a.removals.GetNextTime("", time.Now()), epoch, a.access.links, a.removals.FindLink(link).OpenedMs)}
+	openedMs := max(a.removals.FindLink(link).OpenedMs, a.removals.FindLink(removal.PlaintextLinks).OpenedMs)
+	now := removal.Restriction{Epoch: epoch, AtMs: max(a.removals.GetNextTime("", time.Now()), epoch, a.access.links, openedMs)}
 	policy := a.policy
 	policy.changeRemovals(func(list *removal.List) {
 		if list.Restrict(removal.ClosedLinks, now); choice == wire.AudienceDisconnect {
@@ -41,10 +47,18 @@ func (r restrictions) coversToken(name string, c credential.Credential) bool {
 	return c.Meeting.Epoch != 0 && !c.Meeting.Durable && c.Meeting.Epoch <= r.list.FindRestriction(name).AtMs
 }
 
+// closesToken reports whether a removal keeps new viewers from using a viewer token.
+func (r restrictions) closesToken(c credential.Credential) bool {
+	return r.coversToken(removal.ClosedLinks, c) && r.list.FindLink(removal.PlaintextLinks).IsClosed
+}
+
 // describeClosure returns what keeps new viewers from the present link, or "".
 func (l *roomViewerLink) describeClosure(a *audience) wire.LinkClosure {
 	switch admission := &l.room.admission; {
 	case !a.isEncrypted():
+		if (plaintextLinks{l.room}).isClosed(a) {
+			return wire.ClosedByRemoval
+		}
 	case admission.removals.FindLink(string(a.session.participant)).IsClosed:
 		return wire.ClosedByRemoval
 	case admission.policy.Locked && !a.session.principal.credential.Meeting.Locked:

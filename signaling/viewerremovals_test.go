@@ -78,9 +78,14 @@ func (h *townHall) survive(interruption string) {
 
 func (h *townHall) wantClosure(want wire.LinkClosure) {
 	h.at.t.Helper()
-	h.host.drain()
-	entries := slices.Clone(h.host.join.Roster)
-	for _, event := range h.host.events {
+	h.host.wantClosure(h.link.ID(), want)
+}
+
+func (v *visitor) wantClosure(entry string, want wire.LinkClosure) {
+	v.sites.t.Helper()
+	v.drain()
+	entries := slices.Clone(v.join.Roster)
+	for _, event := range v.events {
 		switch e := event.(type) {
 		case *wire.Joined:
 			entries = append(entries, e.Participant)
@@ -88,9 +93,9 @@ func (h *townHall) wantClosure(want wire.LinkClosure) {
 			entries = append(entries, e.Participant)
 		}
 	}
-	entries = slices.DeleteFunc(entries, func(p wire.Participant) bool { return p.ID != h.link.ID() })
+	entries = slices.DeleteFunc(entries, func(p wire.Participant) bool { return p.ID != entry })
 	if len(entries) == 0 || entries[len(entries)-1].ClosedBy != want {
-		h.at.t.Fatalf("the host knows the link as %+v, want it closed by %q", entries, want)
+		v.sites.t.Fatalf("the host knows the link as %+v, want it closed by %q", entries, want)
 	}
 }
 
@@ -230,31 +235,75 @@ func TestARemovalClosesTheLinkToNewViewers(t *testing.T) {
 	}
 }
 
+// setMembers makes the room that of a space with those accounts.
+func (r *region) setMembers(accounts ...string) {
+	members, room := membership.Members{}, r.svc.room(r.room)
+	for _, account := range accounts {
+		members[account] = membership.Member
+	}
+	room.mu.Lock()
+	room.admission.owner.applyOwnership(ownership{space: "space", members: members})
+	room.mu.Unlock()
+	room.admission.sweeper.sweep(r.t.Context(), roomgate.NoOperation)
+}
+
 func TestARemovalFromTheSpaceClosesTheLink(t *testing.T) {
-	for _, hasLeft := range []bool{false, true} {
-		withTownHall(t, func(t *testing.T, s *sites, h *townHall) {
-			ben := s.newVisitor("ben")
-			ben.account = "u_ben"
-			if s.gather(h.at, ben); hasLeft {
-				ben.leave()
-			}
-			r := h.at.svc.room(h.at.room)
-			setMembers := func(members membership.Members) {
-				r.mu.Lock()
-				r.admission.owner.applyOwnership(ownership{space: "space", members: members})
-				r.mu.Unlock()
-				r.admission.sweeper.sweep(t.Context(), roomgate.NoOperation)
-			}
-			setMembers(membership.Members{"u_ben": membership.Member, "u_absent": membership.Member})
-			setMembers(membership.Members{"u_ben": membership.Member})
-			if slices.ContainsFunc(eventsOf[*wire.Updated](h.host.client), func(e *wire.Updated) bool { return e.Participant.ClosedBy != "" }) {
-				t.Fatal("the removal of a member who was never present has closed the link")
-			}
-			setMembers(membership.Members{})
-			h.wantClosure(wire.ClosedByRemoval)
-			s.want(h.newWatcher().probe(h.at), linkClosed)
+	for name, hasLeft := range map[string]bool{"present": false, "absent": true} {
+		t.Run(name, func(t *testing.T) {
+			forEachInterruption(t, func(s *sites, h *townHall, interruption string) {
+				ben := s.newVisitor("ben")
+				ben.account = "u_ben"
+				if s.gather(h.at, ben); hasLeft {
+					ben.leave()
+				}
+				if h.survive(interruption); !hasLeft {
+					s.gather(h.at, ben)
+				}
+				h.at.setMembers("u_ben")
+				h.at.setMembers("u_ben", "u_cat")
+				h.wantClosure("")
+				h.at.setMembers("u_cat")
+				h.wantClosure(wire.ClosedByRemoval)
+				s.want(h.newWatcher().probe(h.at), linkClosed)
+			})
 		})
 	}
+}
+
+func TestAReturnWithAnEndedAccountClosesTheLinkOnce(t *testing.T) {
+	withTownHall(t, func(_ *testing.T, s *sites, h *townHall) {
+		ben := s.newVisitor("ben")
+		ben.account = "u_ben"
+		s.gather(h.at, ben)
+		h.survive("restart")
+		s.tokens.ended.Store(ben.account, grant.AccountEnded)
+		ben.account = "" // his next token is a guest's
+		s.want(ben.attemptJoin(h.at, true), wire.ParticipantRemoved)
+		s.want(h.newWatcher().probe(h.at), linkClosed)
+		advanceClock(time.Second)
+		h.wantClosure(wire.ClosedByRemoval)
+
+		must[*wire.ViewerLinkOK](h.host.client, &wire.ViewerLink{Link: h.link.ID(), Reopen: true})
+		h.survive("restart")
+		s.want(ben.attemptJoin(h.at, true), wire.ParticipantRemoved)
+		s.want(h.newWatcher().probe(h.at), entered)
+	})
+}
+
+func TestAnEndedAccountOfAnEarlierMeetingLeavesTheLinkOpen(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		at, ben := s.center, s.newVisitor("ben")
+		ben.account = "u_ben"
+		s.gather(at, ben)
+		labmust.Succeed(t, at.svc.EndMeeting(t.Context(), at.room))
+		advanceClock(time.Second)
+		s.startPlaintextMeeting()
+		link := at.copyPlaintextLink()
+		s.tokens.ended.Store(ben.account, grant.AccountEnded)
+		ben.account = ""
+		s.want(ben.attemptJoin(at, true), wire.ParticipantRemoved)
+		s.want(link.probe(at), entered)
+	})
 }
 
 func TestAHostDecidesAboutTheAudienceOfARemoval(t *testing.T) {
@@ -293,19 +342,16 @@ func TestARemovalCoversTheViewerTokensOfHosts(t *testing.T) {
 		t.Run(string(choice), func(t *testing.T) {
 			withSites(t, false, func(t *testing.T, s *sites) {
 				at, host, ben := s.center, s.startPlaintextMeeting(), s.newVisitor("ben")
-				copyLink := func() watcher {
-					return watcher{t: t, bearer: labmust.Get(at.svc.WatchToken(t.Context(), Caller{}, at.room, wire.WatchRequest{HostToken: at.host}))(t).Token}
-				}
 				operators, _, err := IssueStreamToken(t.Context(), at.svc, Caller{}, at.room, true, "", time.Hour)
 				labmust.Succeed(t, err)
-				earlier := copyLink()
+				earlier := at.copyPlaintextLink()
 				ann := earlier
 				s.gather(at, ben)
 				s.want(ann.watch(at), entered)
 				if host.removeWith(ben, choice); ann.stream.hasEnded() != (choice == wire.AudienceDisconnect) {
 					t.Errorf("the viewer has ended: %t", ann.stream.hasEnded())
 				}
-				later := copyLink()
+				later := at.copyPlaintextLink()
 				for range 2 {
 					s.want(earlier.probe(at), want)
 					s.want(later.probe(at), entered)
@@ -320,4 +366,45 @@ func TestARemovalCoversTheViewerTokensOfHosts(t *testing.T) {
 			})
 		})
 	}
+}
+
+func (r *region) copyPlaintextLink() watcher {
+	reply := labmust.Get(r.svc.WatchToken(r.t.Context(), Caller{}, r.room, wire.WatchRequest{HostToken: r.host}))(r.t)
+	return watcher{t: r.t, bearer: reply.Token}
+}
+
+func TestAHostReopensOrRevokesAClosedPlaintextLink(t *testing.T) {
+	withSites(t, false, func(t *testing.T, s *sites) {
+		at, host, ben, cat := s.center, s.startPlaintextMeeting(), s.newVisitor("ben"), s.newVisitor("cat")
+		link := at.copyPlaintextLink()
+		ann := link
+		s.gather(at, ben, cat)
+		s.want(ann.watch(at), entered)
+		entry := at.findBroadcastEntry()
+		labmust.Succeed(t, at.svc.Remove(at.room, ben.join.Participant))
+		host.wantClosure(entry, wire.ClosedByRemoval)
+
+		cat.refused(wire.Forbidden, &wire.ViewerLink{Link: entry, Reopen: true})
+		host.refused(wire.BadRequest, &wire.ViewerLink{Link: entry})
+		must[*wire.ViewerLinkOK](host.client, &wire.ViewerLink{Link: entry, Reopen: true})
+		host.wantClosure(entry, "")
+		s.want(link.probe(at), entered)
+
+		host.remove(cat)
+		host.wantClosure(entry, wire.ClosedByRemoval)
+		s.want(link.probe(at), linkClosed)
+		must[*wire.ViewerLinkOK](host.client, &wire.ViewerLink{Link: entry, Reopen: true})
+		at.restart()
+		s.gather(at, host)
+		ann = link
+		s.want(ann.watch(at), entered)
+
+		if must[*wire.ViewerLinkOK](host.client, &wire.ViewerLink{Link: at.findBroadcastEntry(), Revoke: true}); !ann.stream.hasEnded() {
+			t.Error("the viewer keeps watching")
+		}
+		at.restart()
+		s.gather(at, host)
+		s.want(ann.probe(at), wire.Forbidden)
+		s.want(at.copyPlaintextLink().probe(at), entered)
+	})
 }

@@ -6,7 +6,7 @@ const FeatureViewers = "viewers"
 
 // ViewerLink creates, reopens or revokes the meeting's encrypted viewer link; for hosts.
 type ViewerLink struct {
-	// Link ID, a hash of the link's secret.
+	// Link ID, a hash of the link's secret; or, to revoke or reopen, the ID of an unencrypted broadcast.
 	Link string `json:"link" limit:"64 bytes"`
 	// Revoke the link instead of creating it.
 	Revoke bool `json:"revoke,omitempty"`

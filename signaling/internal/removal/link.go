@@ -11,6 +11,9 @@ const (
 	maxLinkRecords = 300
 )
 
+// PlaintextLinks stands for all viewer tokens of hosts where a link ID is expected. They are reopened together.
+const PlaintextLinks = linkPrefix + "plaintext"
+
 // Link is what a room remembers about an encrypted viewer link.
 type Link struct {
 	IsKnown   bool
