@@ -6,12 +6,13 @@ import { isViewerLink } from '../../lib/e2ee/viewerleaf';
 import { isViewerLinkId } from '../../lib/e2ee/viewersecret';
 import { sendWithHostToken } from '../../lib/meeting/entry';
 import { allowUnencrypted } from './guard';
+import { hostToken } from '../../lib/hosttokens';
 import { t } from '../../ui/i18n';
 import { watchLinkOf } from '../../lib/route';
 import { readTab, writeTab } from '../../lib/settings';
 import { shareOrigin } from '../../lib/sharing';
 import type { State } from '../../lib/meeting/state';
-import type { LinkClosure } from '../../lib/wire';
+import type { LinkClosure, Participant } from '../../lib/wire';
 
 /** A link that a restart of the group or of the node has interrupted returns within this time. */
 const endDelayMs = 5000;
@@ -25,11 +26,21 @@ export const hasViewerLink = ({ encryption }: State): boolean => encryption.keyH
 /** Returns the ID of the encrypted link, if the meeting has one. */
 export const findViewerLink = ({ encryption }: State): string | undefined => encryption.keyHolders.find(isViewerLink)?.participant;
 
-/** Returns why the encrypted link admits no new viewers, if that is so. */
-export const findLinkClosure = ({ people }: State): LinkClosure | undefined => people.find(({ id }) => isViewerLinkId(id))?.closedBy;
+/** Returns the roster entry of the encrypted link, or of the viewers of an unencrypted broadcast. */
+export const findAudience = ({ people }: State): Participant | undefined => people.find(({ broadcast }) => broadcast);
 
-/** Reports whether there is an encrypted link, or this tab has copied an unencrypted one for the room. */
-export const hasSharedViewerLink = (state: State): boolean => hasViewerLink(state) || readTab(`token.viewerLink.${state.room}`) !== '';
+/** Returns why the link admits no new viewers, if that is so. */
+export const findLinkClosure = (state: State): LinkClosure | undefined => findAudience(state)?.closedBy;
+
+/**
+ * Reports whether there is an encrypted link or an audience, or this tab has copied an unencrypted link for the room.
+ * The viewers of an application's meeting have no link from a host.
+ */
+export const hasSharedViewerLink = (state: State): boolean =>
+  hasViewerLink(state) || (!state.application && !!findAudience(state)) || readTab(`token.viewerLink.${state.room}`) !== '';
+
+/** An unencrypted link needs the host token, which a participant who was made a host does not have. */
+export const canCopyViewerLink = (state: State): boolean => encryptsViewerLink(state) || !!hostToken(state.room);
 
 /** Null if the code cannot be loaded, as after an upgrade in place. */
 export const loadHostLink = () => import('./questions/hostlink').catch(() => null);
@@ -42,7 +53,7 @@ export async function obtainViewerLink(app: ControllerContext, encrypted: boolea
     return () => shareOrigin() + path;
   }
   if (!await allowUnencrypted(app.room, app.store, 'viewers')) return null;
-  const { token, reference = room } = await sendWithHostToken(room, (hostToken) => watchToken(room, hostToken));
+  const { token, reference = room } = await sendWithHostToken(room, (bearer) => watchToken(room, bearer));
   writeTab(`token.viewerLink.${room}`, 'copied');
   return () => watchLinkOf(reference, token);
 }
@@ -59,7 +70,7 @@ export async function revokeViewerLink(app: ControllerContext, link: string): Pr
 
 /** Lets the link admit new viewers again after a removal. */
 export async function reopenViewerLink(app: ControllerContext): Promise<void> {
-  const link = findViewerLink(app.state);
+  const link = findAudience(app.state)?.id;
   if (link) await app.room.ask('viewerLink', { link, reopen: true }).catch((e: unknown) => app.problem(failureOf(e).code));
 }
 

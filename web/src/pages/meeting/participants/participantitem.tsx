@@ -21,7 +21,7 @@ import { summarizeCertification } from '../encryption/certification';
 import { IdentityBadge, describeIdentity } from '../encryption/identity';
 import type { IdentityLabel } from '../encryption/identity';
 import { VideoProblem } from '../telephone/roomsystems';
-import { hasSharedViewerLink, reopenViewerLink, revokeViewerLink } from '../viewerlink';
+import { canCopyViewerLink, hasSharedViewerLink, reopenViewerLink, revokeViewerLink } from '../viewerlink';
 import { AffiliationBadges } from '../waitingroom/affiliation';
 import { listParticipantActions } from './actions';
 import { InlineConfirmation } from './confirmation';
@@ -157,13 +157,15 @@ const countViewers = ({ entry }: ParticipantRow): string => t('people.watching',
 /** The viewers of an unencrypted broadcast, or an unencrypted outgoing stream. */
 function Broadcast({ app, participant, canModerate, isConfirming }: ItemProps): VNode {
   const destination = destinationOf(participant);
-  const notes = destination ? t('stream.live', { name: destination }) : countViewers(participant);
+  const closure = participant.entry?.closedBy;
+  const notes = destination ? t('stream.live', { name: destination }) : countViewers(participant) + (closure ? ` · ${t(`viewerLink.closed.${closure}`)}` : '');
   const label = t('people.broadcast.end');
   return (
     <>
       <Service participant={participant} icon="broadcast" title={t('people.broadcast')} notes={notes}>
         {canModerate && <IconButton icon="close" label={label} action="remove" onClick={() => app.requests.confirm(participant.id)} />}
       </Service>
+      {canModerate && closure === 'removal' && !isConfirming && <ReopenButton app={app} />}
       {isConfirming && (
         <InlineConfirmation app={app} label={label} question={t(destination ? 'stream.end.ask' : 'people.broadcast.ask')} onConfirm={() => void app.requests.remove(participant.id)} />
       )}
@@ -181,14 +183,16 @@ function ViewerLink({ app, participant, canModerate, isConfirming }: ItemProps):
         {canModerate && <IconButton icon="link" label={t('people.watch')} action="copy-viewer-link" onClick={() => void app.meetings.copyWatchLink()} />}
         {canModerate && <IconButton icon="close" label={label} action="revoke-viewer-link" onClick={() => app.requests.confirm(participant.id)} />}
       </Service>
-      {canModerate && closure === 'removal' && !isConfirming && (
-        <div class="row end"><Button small action="reopen-viewer-link" onClick={() => void reopenViewerLink(app)}>{t('viewerLink.reopen')}</Button></div>
-      )}
+      {canModerate && closure === 'removal' && !isConfirming && <ReopenButton app={app} />}
       {isConfirming && (
         <InlineConfirmation app={app} label={label} question={t('viewerLink.revoke.ask')} action="confirm-revoke" onConfirm={() => void revokeViewerLink(app, participant.id)} />
       )}
     </>
   );
+}
+
+function ReopenButton({ app }: { app: App }): VNode {
+  return <div class="row end"><Button small action="reopen-viewer-link" onClick={() => void reopenViewerLink(app)}>{t('viewerLink.reopen')}</Button></div>;
 }
 
 interface ServiceProps { participant: ParticipantRow; icon: IconName; title: string; notes: string; children: ComponentChildren }
@@ -239,7 +243,7 @@ function RemovalConfirmation({ app, participant }: ItemProps): VNode {
     >
       {mayHaveLink && (
         <>
-          <p class="help" role="status">{keepsAudience ? t('people.remove.audience.kept', { name }) : t('people.remove.audience.replaced')}</p>
+          <p class="help" role="status">{keepsAudience ? t('people.remove.audience.kept', { name }) : t(canCopyViewerLink(app.state) ? 'people.remove.audience.replaced' : 'people.remove.audience.revoked')}</p>
           <Checkbox name="keep-audience" label={t('people.remove.audience')} value={keepsAudience} onChange={setKeepsAudience} />
         </>
       )}

@@ -3,9 +3,9 @@
 import { failureOf } from '../../../lib/api';
 import type { AudienceChoice } from '../../../lib/wire';
 import type { App } from '../../app';
-import { findViewerLink } from '../viewerlink';
+import { canCopyViewerLink, findViewerLink } from '../viewerlink';
 
-/** With `disconnect`, the node revokes the link together with the removal, and a new link is copied. */
+/** With `disconnect`, the node revokes the link together with the removal, and a new link is copied if this host can issue one. */
 export async function removeWithAudience(app: App, participant: string, audience: AudienceChoice): Promise<void> {
   const link = findViewerLink(app.state);
   app.requests.confirm('');
@@ -14,7 +14,7 @@ export async function removeWithAudience(app: App, participant: string, audience
   if (audience === 'keep' || (code && code !== 'unavailable')) return; // a removal that is not stored yet is in force
   try {
     if (link) await app.room.viewerLinks.revoke(link); // confirms the change of keys, and serves a node of release 1.3.0
-    await app.meetings.copyWatchLink();
+    if (canCopyViewerLink(app.state)) await app.meetings.copyWatchLink();
   } catch (e) {
     app.problem(failureOf(e).code);
   }
