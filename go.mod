@@ -16,7 +16,7 @@ require (
 	github.com/bluenviron/gortmplib v1.0.1 // held: later releases need mediacommon 2.10, whose module could not be downloaded
 	github.com/caddyserver/certmagic v0.26.1
 	github.com/cilium/ebpf v0.22.0
-	github.com/cloudflare/circl v1.7.0
+	github.com/cloudflare/circl v1.6.5 // held: 1.7 deprecates Ristretto255, whose scalars stored key shares use
 	github.com/coder/websocket v1.8.17
 	github.com/coreos/go-oidc/v3 v3.22.0
 	github.com/crewjam/saml v0.6.5

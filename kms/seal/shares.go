@@ -18,8 +18,6 @@ import (
 
 // Shares are Shamir's, over the scalars of ristretto255, whose arithmetic takes constant time. The sealing key is derived from the
 // shared scalar, so that fewer shares than the threshold say nothing about it.
-//
-//lint:ignore SA1019 Stored shares need this field, and their secrecy does not rest on discrete logarithms.
 var field = group.Ristretto255
 
 const (
