@@ -22,7 +22,7 @@ var commandGroups = map[string][]commandGroup{
 		{"Packages and shells:", "version completion man unit kube"},
 	},
 	"ctl": {
-		{"Meetings:", "conferences participants tokens encryption recording captions whip stream stream-keys"},
+		{"Meetings:", "conferences rooms participants tokens encryption recording captions whip stream stream-keys"},
 		{"Accounts:", "users groups devices factors organisations policy sso directories"},
 		{"Messaging and telephones:", "messaging features sip"},
 		{"Applications and access:", "application-keys webhooks bots integrations catalog oauth admin-tokens grants signing-keys"},

@@ -63,6 +63,7 @@ func TestRuleCoversTheBotOfAnotherOrganizationAfterItsToken(t *testing.T) {
 	})
 }
 
+// Row X4.
 func TestRulesFollowTheGroupsOfAbsentAccounts(t *testing.T) {
 	each(t, func(f *fixture) {
 		const dave, erin = "u_dave@a.example", "u_erin@a.example"
