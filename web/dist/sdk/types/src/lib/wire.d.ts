@@ -678,7 +678,10 @@ export interface CallerVideo {
 /** ViewerLinkRequest creates, reopens or revokes the meeting's encrypted viewer link; for hosts. */
 export interface ViewerLinkRequest {
     type: "viewerLink";
-    /** Link ID, a hash of the link's secret. At most 64 bytes. */
+    /**
+     * Link ID, a hash of the link's secret; or, to revoke or reopen, the ID of an unencrypted broadcast. At most 64
+     * bytes.
+     */
     link: string;
     /** Revoke the link instead of creating it. */
     revoke?: boolean;

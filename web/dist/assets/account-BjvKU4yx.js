@@ -1,1 +1,0 @@
-import{Bi as e,ji as t}from"./index-DhcNPA30.js";var n=t(e(`account`));export{n as t};

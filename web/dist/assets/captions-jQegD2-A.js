@@ -1,1 +1,0 @@
-import{Bi as e,ji as t}from"./index-DhcNPA30.js";var n=t(e(`captions`));function r({name:e,via:t}){let r=e||n(`captions.unknown`);return t?n(`captions.via`,{name:r,via:t}):r}export{n,r as t};

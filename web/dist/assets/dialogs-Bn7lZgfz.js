@@ -1,1 +1,0 @@
-export{t}from"./dialogs-DFT3kIqd.js";

@@ -1,0 +1,1 @@
+export{t}from"./dialogs-BwJP8UJ5.js";

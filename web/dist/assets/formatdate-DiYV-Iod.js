@@ -1,1 +1,0 @@
-import{Ui as e}from"./index-DhcNPA30.js";var t=t=>new Date(t).toLocaleString(e(),{dateStyle:`medium`,timeStyle:`short`});export{t};

@@ -1,1 +1,0 @@
-import{Bi as e}from"./index-DhcNPA30.js";var t=e(`history`);export{t};

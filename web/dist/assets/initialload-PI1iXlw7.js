@@ -1,1 +1,0 @@
-import{ia as e,ra as t}from"./index-DhcNPA30.js";function n(n){let[r,i]=e({data:void 0,error:void 0}),a=()=>{n().then(e=>i({data:e,error:void 0}),e=>i({data:void 0,error:e}))};return t(a,[]),{...r,retry:a}}export{n as t};

@@ -1,0 +1,1 @@
+export{n as sendStoredChanges}from"./leases-Bt4wYyp9.js";

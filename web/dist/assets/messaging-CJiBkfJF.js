@@ -1,1 +1,0 @@
-import{Ai as e,Bi as t,Pa as n}from"./index-DhcNPA30.js";var r=t(`messaging`);function i(e,t){return n(e,e=>r.has(`error_${e}`)||!!t?.(e))}function a(t){let n=`error_${t}`;return r.has(n)?r(n):e(t).message}var o=[`👍`,`❤️`,`😄`,`🎉`,`👀`,`✅`,`🙏`,`👏`,`🙇`,`👌`,`💪`,`👋`,`😂`,`😊`,`🤔`,`😮`,`😢`,`😅`,`🔥`,`🚀`,`💡`,`💯`,`❓`,`👎`];export{r as i,a as n,i as r,o as t};

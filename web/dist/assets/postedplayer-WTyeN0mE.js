@@ -1,1 +1,0 @@
-import{h as e,n,v as t}from"./playerdialog-DR1A34Ng.js";import{Zr as r,gr as i,ti as a,yi as o}from"./index-DhcNPA30.js";function s(s,c,l,u){a(o(r,{name:`recording-player`,title:s,children:o(n,{source:l?{id:c,openVideo:async n=>t.open(await e(c,!1),i(l),u,n),getFileKey:async()=>i(l)}:c,title:s})}))}export{s as playPostedRecording};

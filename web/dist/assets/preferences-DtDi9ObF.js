@@ -1,1 +1,0 @@
-import{Ji as e,ca as t,da as n}from"./index-DhcNPA30.js";function r(r){let i=new e(t(r));return i.subscribe(()=>n(r,i.get())),i}var i=r(`captionSize`),a=r(`announceCaptions`),o=r(`spokenLanguage`);export{i as n,o as r,a as t};

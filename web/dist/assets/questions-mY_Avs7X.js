@@ -1,1 +1,0 @@
-import{Bi as e,ji as t}from"./index-DhcNPA30.js";var n=t(e(`questions`));export{n as t};

@@ -1,1 +1,0 @@
-import"./playerdialog-DR1A34Ng.js";import{Ri as e,Zr as i,yi as r}from"./index-DhcNPA30.js";import{n,t}from"./recordinglist-D0rzBXAp.js";function a({app:a,state:o}){let s=n(a,o.room);return o.dialog===`recordings`?r(i,{name:`recordings`,title:e(`recordings.title`),onClose:()=>a.dialog(``),children:r(t,{model:s})}):null}export{a as RecordingsDialog};

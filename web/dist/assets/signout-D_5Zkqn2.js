@@ -1,0 +1,1 @@
+export{t as confirmSignOut,n as signOut}from"./signout-CjqEv4aK.js";

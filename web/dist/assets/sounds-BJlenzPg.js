@@ -1,0 +1,1 @@
+export{n as playSound}from"./sounds-CGyvDLl3.js";

@@ -1,1 +1,0 @@
-export{n as playSound}from"./sounds-CJ9p-4aF.js";

@@ -1,1 +1,0 @@
-export{t as JoinByLinkForm,n as NewMeetingForm,r as StartScreen}from"./startscreen-cjhfvOXD.js";
