@@ -121,6 +121,7 @@ func (m *admissionModel) run(steps int) {
 			side.rules = wire.Door{Lobby: m.rand.IntN(3) == 0, Locked: m.rand.IntN(4) == 0}
 			m.note(side, "rules %+v", side.rules)
 			if side.host.setDoor(side.rules.Lobby, side.rules.Locked); side.rules.Locked && !wasLocked {
+				m.noteLock(side)
 				m.interruptStage(side)
 			}
 		case choice < 27 && m.isOfApplication():

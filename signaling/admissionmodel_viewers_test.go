@@ -9,7 +9,7 @@ import (
 )
 
 const viewerOutcomes = "new viewer,viewer locked out,link closed,link passes the lock,viewer returns,ended viewer token,link reopened,link revoked by a removal," +
-	"link restored,locked link restored,closed link restored"
+	"link of an earlier lock,link restored,locked link restored,closed link restored"
 
 // modelAudience is the viewers of a history, who watch at the center. They keep every link and rejoin token.
 type modelAudience struct {
@@ -19,7 +19,8 @@ type modelAudience struct {
 	events int
 	// The events of the last removals that close links, and of the last opening of the present link.
 	removed, removedAtBranch, opened int
-	passesLock                       bool
+	// The events of the last locks, and of the creation of the present link if that was during a lock.
+	locked, lockedAtBranch, createdInLock int
 }
 
 type modelViewer struct {
@@ -45,7 +46,18 @@ func (m *admissionModel) openLink() {
 	advanceClock(time.Second / roomEventsPerSecond)
 	m.note(m.center, "the host creates a link")
 	m.stage.hall = openTownHall(m.center.region, m.center.host.visitor)
-	m.audience.opened, m.audience.passesLock = m.audience.takeEvent(), m.center.rules.Locked
+	a := &m.audience
+	if a.opened, a.createdInLock = a.takeEvent(), 0; m.center.rules.Locked {
+		a.createdInLock = a.opened
+	}
+}
+
+func (m *admissionModel) noteLock(side *modelSide) {
+	if a := &m.audience; side == m.center {
+		a.locked = a.takeEvent()
+	} else {
+		a.lockedAtBranch = a.takeEvent()
+	}
 }
 
 func (m *admissionModel) reopenLink() {
@@ -81,6 +93,7 @@ func (m *admissionModel) followAudience() {
 	a := &m.audience
 	if m.branch == nil {
 		a.removed, a.removedAtBranch = max(a.removed, a.removedAtBranch), 0
+		a.locked, a.lockedAtBranch = max(a.locked, a.lockedAtBranch), 0
 	}
 	for _, v := range a.viewers {
 		if v.seenCut = v.seenCut || m.branch != nil; m.isWatching(v) {
@@ -94,8 +107,10 @@ func (m *admissionModel) predictNewViewer() (_ wire.Code, outcome string) {
 	switch isLocked := m.center.rules.Locked; {
 	case m.audience.isClosed():
 		return linkClosed, "link closed"
-	case isLocked && !m.audience.passesLock:
+	case isLocked && m.audience.createdInLock == 0:
 		return wire.RoomLocked, "viewer locked out"
+	case isLocked && m.audience.createdInLock < m.audience.locked:
+		return wire.RoomLocked, "link of an earlier lock"
 	case isLocked:
 		return entered, "link passes the lock"
 	}

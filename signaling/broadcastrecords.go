@@ -62,7 +62,7 @@ func (c *roomCaptioner) clearStop() {
 // same standing when a host registers it again after a restart.
 func (l *roomViewerLink) recordCreation(id string) {
 	if a := &l.room.admission; !a.removals.FindLink(id).IsKnown {
-		a.removals.record(removal.ListCreationRecords(id, max(a.removals.GetNextTime("", time.Now()), a.access.links), a.policy.Locked)...)
+		a.removals.record(a.removals.ListCreationRecords(id, max(a.removals.GetNextTime("", time.Now()), a.access.links), a.policy.Locked)...)
 		a.removals.saveLater()
 	}
 }

@@ -315,11 +315,20 @@ func (d decision) checkMeeting(q admissionRequest) verdict {
 func (d decision) passesSide(s removal.Side, q admissionRequest) bool {
 	p, rules := *q.principal, getSideRules(s)
 	if q.viewer {
-		return d.checkViewerRules(rules, p) == nil
+		return d.checkViewerRules(rules, p, d.passesLockOfSide(s, p)) == nil
 	}
 	// Only a host or the operator grants another role, starts a stream, or issues a publisher's token.
 	p.admitted = p.Role != wire.RoleParticipant || q.starter || p.admitted && p.pass.ID == ""
 	return cmp.Or(checkLock(rules, p), d.checkLobby(rules, p)) == nil
+}
+
+// passesLockOfSide reports whether a viewer's link or token was exempt from the lock of a side. A lock that began
+// after the merge does not concern those who were watching by then.
+func (d decision) passesLockOfSide(s removal.Side, p Principal) bool {
+	if d.removals.FindRestriction(removal.Lock).AtMs > s.UntilMs {
+		return p.credential.Meeting.Locked
+	}
+	return d.room.admission.getRestrictions().wasIssuedInLock(d.room.encryption.group.Link.ID(), p.credential.Meeting)
 }
 
 // checkJoin adds the meeting's encryption and capacity to checkEntry.
@@ -431,7 +440,8 @@ func (d decision) checkViewer(q admissionRequest) (v verdict) {
 	if v.refusal = d.checkViewerAccess(p, q.link); v.refusal != nil {
 		return v
 	}
-	if v.refusal = cmp.Or(d.checkViewerClosure(p, q.link), d.checkViewerRules(d.rules, p)); v.refusal != nil && d.continuesViewer(p, q) {
+	passesLock := d.room.admission.getRestrictions().wasIssuedInLock(q.link, p.credential.Meeting)
+	if v.refusal = cmp.Or(d.checkViewerClosure(p, q.link), d.checkViewerRules(d.rules, p, passesLock)); v.refusal != nil && d.continuesViewer(p, q) {
 		v = verdict{continues: true}
 	}
 	if v.refusal == nil && q.link == "" {
@@ -484,11 +494,11 @@ func (d decision) continuesViewer(p Principal, q admissionRequest) bool {
 }
 
 // checkViewerRules applies the lock and the lobby to a viewer, who cannot knock. Issuing a link for this
-// meeting admits its viewers, and issuing it while the room is locked exempts them from the lock.
-func (d decision) checkViewerRules(rules wire.Door, p Principal) *wire.Error {
+// meeting admits its viewers, and issuing it during a lock exempts them from that lock only.
+func (d decision) checkViewerRules(rules wire.Door, p Principal, passesLock bool) *wire.Error {
 	switch invited := d.access.meeting.includes(p.credential.Meeting); {
 	case p.admitted:
-	case rules.Locked && (!invited || !p.credential.Meeting.Locked):
+	case rules.Locked && (!invited || !passesLock):
 		return refuse(wire.RoomLocked, "the room is locked", "ask a host to unlock it")
 	case rules.Lobby && !invited && p.application == nil && !d.guard.allowed.Viewers:
 		return refuse(wire.Forbidden, "the room has a waiting room, and the viewer token was not issued for this meeting", "ask a host for a new viewer link")

@@ -116,10 +116,10 @@ func (t roomTokens) describeMeeting(ctx context.Context, a accessRecord) (creden
 		err := r.admission.loadPolicy(ctx, nil)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return credential.Meeting{Epoch: restrictions{r.admission.removals.List, &a.meeting}.getViewerEpoch(), Locked: r.admission.policy.Locked}, err
+		return restrictions{r.admission.removals.List, &a.meeting}.describeViewerToken(r.admission.policy.Locked), err
 	}
 	policy, err := t.svc.cfg.Rooms.Door(ctx, t.room)
-	return credential.Meeting{Epoch: restrictions{policy.parseRemovals(), &a.meeting}.getViewerEpoch(), Locked: policy.Locked}, err
+	return restrictions{policy.parseRemovals(), &a.meeting}.describeViewerToken(policy.Locked), err
 }
 
 // deriveViewer returns the credential of a host's viewer token.

@@ -25,7 +25,8 @@ func (b *roomBroadcast) restrictLinks(choice wire.AudienceChoice) {
 	a, link := &b.room.admission, b.room.encryption.group.Link.ID()
 	epoch := a.access.meeting.lastEpoch
 	openedMs := max(a.removals.FindLink(link).OpenedMs, a.removals.FindLink(removal.PlaintextLinks).OpenedMs)
-	now := removal.Restriction{Epoch: epoch, AtMs: max(a.removals.GetNextTime("", time.Now()), epoch, a.access.links, openedMs)}
+	tokenMs := a.getRestrictions().describeViewerToken(true).Epoch
+	now := removal.Restriction{Epoch: epoch, AtMs: max(a.removals.GetNextTime("", time.Now()), tokenMs, a.access.links, openedMs)}
 	policy := a.policy
 	policy.changeRemovals(func(list *removal.List) {
 		if list.Restrict(removal.ClosedLinks, now); choice == wire.AudienceDisconnect {
@@ -61,7 +62,7 @@ func (l *roomViewerLink) describeClosure(a *audience) wire.LinkClosure {
 		}
 	case admission.removals.FindLink(string(a.session.participant)).IsClosed:
 		return wire.ClosedByRemoval
-	case admission.policy.Locked && !a.session.principal.credential.Meeting.Locked:
+	case admission.policy.Locked && !admission.getRestrictions().wasIssuedInLock(a.getLinkID(), a.session.principal.credential.Meeting):
 		return wire.ClosedByLock
 	}
 	return ""

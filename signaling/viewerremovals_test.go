@@ -139,6 +139,60 @@ func TestALinkFromDuringTheLockKeepsAdmitting(t *testing.T) {
 	})
 }
 
+func TestALockClosesALinkFromAnEarlierLock(t *testing.T) {
+	forEachInterruption(t, func(s *sites, h *townHall, interruption string) {
+		replaceLink := func() {
+			advanceClock(time.Second)
+			must[*wire.ViewerLinkOK](h.host.client, &wire.ViewerLink{Link: h.link.ID(), Revoke: true})
+			h = openTownHall(h.at, h.host)
+		}
+		h.host.setDoor(false, true)
+		replaceLink()
+		ann := h.newWatcher()
+		s.want(ann.watch(h.at), entered)
+		h.host.setDoor(false, false)
+		h.host.setDoor(false, true)
+		s.want(h.newWatcher().probe(h.at), wire.RoomLocked)
+		h.wantClosure(wire.ClosedByLock)
+		ann.stream.Close()
+
+		h.survive(interruption)
+		s.want(h.newWatcher().probe(h.at), wire.RoomLocked)
+		h.wantClosure(wire.ClosedByLock)
+		s.want(ann.probe(h.at), entered)
+
+		replaceLink()
+		h.host.setDoor(true, true) // the lock continues
+		s.want(h.newWatcher().probe(h.at), entered)
+	})
+}
+
+func TestALockClosesAViewerTokenFromAnEarlierLock(t *testing.T) {
+	for _, interruption := range []string{"restart", "takeover"} {
+		t.Run(interruption, func(t *testing.T) {
+			withSites(t, false, func(_ *testing.T, s *sites) {
+				at, host, ben := s.center, s.startPlaintextMeeting(), s.newVisitor("ben")
+				s.gather(at, ben)
+				host.setDoor(false, true)
+				earlier := at.copyPlaintextLink()
+				s.want(earlier.probe(at), entered)
+				host.setDoor(false, false)
+				host.setDoor(false, true)
+				later := at.copyPlaintextLink()
+				s.want(earlier.probe(at), wire.RoomLocked)
+				s.want(later.probe(at), entered)
+
+				interruptions[interruption](at)
+				s.gather(at, host, ben)
+				s.want(earlier.probe(at), wire.RoomLocked)
+				s.want(later.probe(at), entered)
+				host.remove(ben)
+				s.want(later.probe(at), linkClosed)
+			})
+		})
+	}
+}
+
 func TestAnUnknownLinkIsNotRestored(t *testing.T) {
 	withTownHall(t, func(_ *testing.T, s *sites, h *townHall) {
 		h.at.restart()

@@ -20,15 +20,17 @@ type Link struct {
 	CreatedMs int64
 	// OpenedMs is when a host created the link, or last reopened it.
 	OpenedMs int64
+	// LockedMs is set if the link was created during a lock, and is later than the start of that lock.
+	LockedMs int64
 	// IsClosed reports whether a removal keeps new viewers out, and IsRevoked whether all viewers are kept out.
 	IsClosed, IsRevoked bool
 }
 
 // ListCreationRecords returns the records of a new link.
-func ListCreationRecords(id string, atMs int64, isLocked bool) []Record {
+func (l List) ListCreationRecords(id string, atMs int64, isLocked bool) []Record {
 	records := []Record{{id, Stayed, atMs}, NewOpeningRecord(id, atMs)}
 	if isLocked {
-		records = append(records, Record{id + lockedSuffix, Stayed, atMs})
+		records = append(records, Record{id + lockedSuffix, Stayed, max(atMs, l.restrictions[Lock].AtMs+1)})
 	}
 	return records
 }
@@ -40,20 +42,20 @@ func NewOpeningRecord(id string, atMs int64) Record { return Record{id + openedS
 func (l List) FindLink(id string) Link {
 	created, isKnown := l.records[id]
 	link := Link{IsKnown: isKnown, CreatedMs: created.AtMs, OpenedMs: max(created.AtMs, l.records[id+openedSuffix].AtMs)}
+	link.LockedMs = l.records[id+lockedSuffix].AtMs
 	closed, revoked := l.restrictions[ClosedLinks].AtMs, l.restrictions[RevokedLinks].AtMs
 	link.IsClosed = closed != 0 && link.OpenedMs <= closed
 	link.IsRevoked = isKnown && created.Cause.IsRemoval() || revoked != 0 && link.CreatedMs <= revoked
 	return link
 }
 
-// WasCreatedInLock reports whether the room was locked when a link was created. Release 1.3.0 records only the
+// WasCreatedInLock reports whether a link was created during the room's last lock. Release 1.3.0 records only the
 // time of the creation, which answers that for a room that is still locked.
 func (l List) WasCreatedInLock(id string, isLocked bool) bool {
-	if _, isComplete := l.records[id+openedSuffix]; isComplete {
-		_, wasLocked := l.records[id+lockedSuffix]
-		return wasLocked
-	}
 	lock, hasLock := l.restrictions[Lock]
+	if _, isComplete := l.records[id+openedSuffix]; isComplete {
+		return lock.AtMs < l.FindLink(id).LockedMs
+	}
 	return isLocked && hasLock && lock.AtMs < l.records[id].AtMs
 }
 

@@ -25,7 +25,7 @@ func TestALinkOfRelease130KeepsItsStanding(t *testing.T) {
 func TestALargeMeetingDoesNotDisplaceTheRecordsOfALink(t *testing.T) {
 	var l List
 	now := time.Now()
-	for _, r := range ListCreationRecords("vl_a", now.UnixMilli()-1, true) {
+	for _, r := range l.ListCreationRecords("vl_a", now.UnixMilli()-1, true) {
 		l.Add(r)
 	}
 	for i := range maxStayed + 1 {

@@ -27,7 +27,7 @@ const (
 const (
 	// Newcomers makes newcomers wait.
 	Newcomers = "newcomers"
-	// Lock names the meeting during which the room was last locked. It refuses nobody by itself.
+	// Lock names the meeting during which the room was last locked, and when. It refuses nobody by itself.
 	Lock = "lock"
 	// AfterStage makes all who have only the link wait, because a viewer has learned the room's ID. It never expires.
 	AfterStage = "stage"

@@ -235,6 +235,7 @@ function RemovalConfirmation({ app, participant }: ItemProps): VNode {
   const [keepsAudience, setKeepsAudience] = useState(false);
   const name = titleOfRow(participant);
   const mayHaveLink = participant.kind === 'person' && !participant.entry?.encoder && hasSharedViewerLink(app.state);
+  const replacement = app.state.door.locked ? 'people.remove.audience.replaced.locked' : 'people.remove.audience.replaced';
   const remove = (): Promise<void> => (mayHaveLink ? removeWithAudience(app, participant.id, keepsAudience ? 'keep' : 'disconnect') : app.requests.remove(participant.id));
   return (
     <InlineConfirmation
@@ -243,7 +244,7 @@ function RemovalConfirmation({ app, participant }: ItemProps): VNode {
     >
       {mayHaveLink && (
         <>
-          <p class="help" role="status">{keepsAudience ? t('people.remove.audience.kept', { name }) : t(canCopyViewerLink(app.state) ? 'people.remove.audience.replaced' : 'people.remove.audience.revoked')}</p>
+          <p class="help" role="status">{keepsAudience ? t('people.remove.audience.kept', { name }) : t(canCopyViewerLink(app.state) ? replacement : 'people.remove.audience.revoked')}</p>
           <Checkbox name="keep-audience" label={t('people.remove.audience')} value={keepsAudience} onChange={setKeepsAudience} />
         </>
       )}
