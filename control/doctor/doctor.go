@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -322,7 +323,8 @@ func offload(m Media) Line {
 }
 
 // addresses warns if only the local network can connect. forwarding begins the remedy for that.
-func addresses(cfg Config, forwarding string) []Line {
+// The omitted addresses of the interfaces are not listed.
+func addresses(cfg Config, forwarding string, omitted ...netip.Addr) []Line {
 	all, err := cfg.Machine.Addresses()
 	if bound, _ := netip.ParseAddr(cfg.Config.Media.BindAddress); bound.IsValid() {
 		all = []netip.Addr{bound.Unmap()}
@@ -333,7 +335,7 @@ func addresses(cfg Config, forwarding string) []Line {
 	var offered, public []string
 	for _, a := range all {
 		a = a.Unmap()
-		if a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsMulticast() || a.IsUnspecified() {
+		if a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsMulticast() || a.IsUnspecified() || slices.Contains(omitted, a) {
 			continue
 		}
 		offered = append(offered, a.String())

@@ -4,6 +4,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/sotto-edge/sotto/internal/net/hostaddr"
 )
 
 // ExamineRelay is [Examine] for a process that serves only TURN.
@@ -43,7 +45,8 @@ func ExamineRelay(cfg Config) []Line {
 	for _, f := range turn.ListFloating() {
 		cfg.Config.Media.PublicAddresses = slices.Concat(cfg.Config.Media.PublicAddresses, []string{f.String() + " (floating)"})
 	}
-	lines.add("addresses", addresses(cfg, "for clients outside this network, forward the TURN ports and the relayed ports")...)
+	floating := hostaddr.ListLocal(turn.ListFloating()) // their holder has them on an interface too
+	lines.add("addresses", addresses(cfg, "for clients outside this network, forward the TURN ports and the relayed ports", floating...)...)
 	if turn.ServesTLS() {
 		lines.add("certificate", checkRelayCertificate(cfg, now)...)
 	}
