@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -25,10 +26,16 @@ type inputGuard struct {
 // guardOperation makes an operation refuse the query parameters and the body that its description lacks.
 // The check follows the API's middlewares, so a caller is authenticated and audited first.
 func (g *inputGuard) guardOperation(_ *huma.OpenAPI, op *huma.Operation) {
-	in := strictapi.Input{Body: op.RequestBody != nil}
+	in := strictapi.Input{Body: op.RequestBody != nil, Choices: map[string][]string{}}
 	for _, parameter := range op.Parameters {
-		if parameter.In == "query" {
-			in.Query = append(in.Query, parameter.Name)
+		if parameter.In != "query" {
+			continue
+		}
+		in.Query = append(in.Query, parameter.Name)
+		if parameter.Schema != nil { // huma would take an empty value for an absent one, and apply the default
+			for _, choice := range parameter.Schema.Enum {
+				in.Choices[parameter.Name] = append(in.Choices[parameter.Name], fmt.Sprint(choice))
+			}
 		}
 	}
 	slices.Sort(in.Query)

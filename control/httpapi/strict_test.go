@@ -35,6 +35,9 @@ func TestOperationsRefuseWhatTheyDoNotDeclare(t *testing.T) {
 	type options struct {
 		Force bool `query:"force"`
 	}
+	type choice struct {
+		Mode string `query:"mode" enum:"off,on"`
+	}
 	api := New(Config{
 		Title: "Test", DescriptionPath: "/openapi.json", Query: []*huma.Param{{Name: "node", In: "query"}},
 		IsLink: func(_ context.Context, op *huma.Operation) bool { return op.Path == "/link" },
@@ -47,6 +50,7 @@ func TestOperationsRefuseWhatTheyDoNotDeclare(t *testing.T) {
 		next(ctx)
 	})
 	huma.Put(api, "/things", func(context.Context, *change) (*struct{}, error) { return nil, nil })
+	huma.Post(api, "/modes", func(context.Context, *choice) (*struct{}, error) { return nil, nil })
 	for _, path := range []string{"/things", "/link", "/private"} {
 		huma.Post(api, path, func(context.Context, *options) (*struct{}, error) { return nil, nil })
 	}
@@ -55,6 +59,9 @@ func TestOperationsRefuseWhatTheyDoNotDeclare(t *testing.T) {
 		{"POST /things?force=true&node=a", "{}", "204 "},
 		{"POST /things?forse=secret", "", `422 unknown query parameter "forse"; remove it, or use one of: force, node`},
 		{"POST /things", `{"force":"secret"}`, `422 unexpected body with "force"; send the request without a body, and put options in the query: force, node`},
+		{"POST /modes?mode=", "", `422 the query parameter "mode" is empty; remove it, or set it to one of: off, on`},
+		{"POST /modes?mode=on", "", "204 "},
+		{"POST /modes", "", "204 "},
 		{"POST /link?newer=1", `{"newer":1}`, "204 "},
 		{"POST /private?forse=1", "", "401 sign in"},
 		{"PUT /things", `{"members":[{"role":"a"}]}`, "204 "},

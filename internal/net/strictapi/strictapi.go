@@ -24,19 +24,21 @@ import (
 // Input is what an operation reads of a request besides its path and header. The zero value is nothing.
 type Input struct {
 	Query []string
+	// Choices has the allowed values of the query parameters that must not be empty.
+	Choices map[string][]string
 	// Body means that the handler reads the body. It must pass a JSON body to [CheckFields].
 	Body bool
 }
 
 // Check returns the refusal of a request that has more than the input, or nil. The body stays readable.
 func (in Input) Check(r *http.Request) *Refusal {
-	if refusal := checkQuery(r.URL.RawQuery, in.Query); refusal != nil || in.Body {
+	if refusal := in.checkQuery(r.URL.RawQuery); refusal != nil || in.Body {
 		return refusal
 	}
 	return checkNoBody(r, in.Query)
 }
 
-func checkQuery(raw string, known []string) *Refusal {
+func (in Input) checkQuery(raw string) *Refusal {
 	if raw == "" {
 		return nil
 	}
@@ -45,12 +47,19 @@ func checkQuery(raw string, known []string) *Refusal {
 		return refuse(&parameters, "the query is malformed", "separate parameters with &, and percent-encode ; and % in their values")
 	}
 	names := slices.Sorted(maps.Keys(query))
-	if unknown := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(known, name) }); len(unknown) > 0 {
-		return refuseUnknown(&parameters, "query parameter", "", unknown, known)
+	if unknown := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(in.Query, name) }); len(unknown) > 0 {
+		refusal := refuseUnknown(&parameters, "query parameter", "", unknown, in.Query)
+		if in.Body && len(in.Query) == 0 {
+			refusal.Remedy += ", and send options as fields of the body"
+		}
+		return refusal
 	}
 	for _, name := range names {
 		if len(query[name]) > 1 {
 			return refuse(&parameters, "the query parameter "+quoteName(name)+" is repeated", "send it once, and separate the items of a list with commas")
+		}
+		if choices := in.Choices[name]; choices != nil && query.Get(name) == "" {
+			return refuse(&parameters, "the query parameter "+quoteName(name)+" is empty", "remove it, or set it to one of: "+strings.Join(choices, ", "))
 		}
 	}
 	return nil

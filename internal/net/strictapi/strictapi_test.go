@@ -68,12 +68,18 @@ func TestCheckQuery(t *testing.T) {
 	for query, want := range map[string]string{
 		"":                            "",
 		"encryption=required&guarded": "",
-		"encrypt=required":         `unknown query parameter "encrypt"; remove it, or use one of: encryption, guarded`,
+		"encrypt=required":            `unknown query parameter "encrypt"; remove it, or use one of: encryption, guarded`,
 		"guarded=true&guarded=false":  `the query parameter "guarded" is repeated; send it once, and separate the items of a list with commas`,
 		"guarded=true;encryption=off": "the query is malformed; separate parameters with &, and percent-encode ; and % in their values",
 	} {
 		expectRefusal(t, "parameter", want, func() *Refusal { return in.Check(httptest.NewRequest(http.MethodGet, "/?"+query, nil)) })
 	}
+}
+
+func TestARefusedParameterPointsToTheBody(t *testing.T) {
+	r := httptest.NewRequest(http.MethodPost, "/?encryption=required", nil)
+	const want = `unknown query parameter "encryption"; remove it, and send options as fields of the body`
+	expectRefusal(t, "parameter", want, func() *Refusal { return Input{Body: true}.Check(r) })
 }
 
 func TestCheckBody(t *testing.T) {
@@ -113,7 +119,7 @@ func FuzzRefusal(f *testing.F) {
 	f.Add("%ff%0a="+strings.Repeat("é", 200), `{"list":[{"`+strings.Repeat("é", 9000)+`":1}]}`)
 	f.Fuzz(func(t *testing.T, query, body string) {
 		r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(body))
-		for _, refusal := range []*Refusal{checkQuery(query, []string{"a"}), checkNoBody(r, nil), CheckFields([]byte(body), reflect.TypeFor[request]())} {
+		for _, refusal := range []*Refusal{Input{Query: []string{"a"}}.checkQuery(query), checkNoBody(r, nil), CheckFields([]byte(body), reflect.TypeFor[request]())} {
 			if refusal != nil && (len(refusal.Error()) > 4096 || !utf8.ValidString(refusal.Error()) || strings.ContainsAny(refusal.Error(), "\r\n")) {
 				t.Errorf("refusal %q", refusal)
 			}
