@@ -67,7 +67,7 @@ func TestPartnersAreClaimedTogether(t *testing.T) {
 	for range 2 {
 		claimed := must.Get(second.ClaimCheckpoints(ctx, Lease{Owner: first.owner, State: LeaseReleased}, 1))(t)
 		if len(claimed) != 2 || claimed[0].ID[0] != claimed[1].ID[0] {
-			t.Fatalf("claimed %s", claimed)
+			t.Fatalf("claimed %+v", claimed)
 		}
 	}
 }

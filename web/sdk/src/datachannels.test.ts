@@ -51,7 +51,7 @@ test.each([['flushed', 'confirmed', 'open'], ['lost', 'interrupted', 'closed']])
 });
 
 test.each([true, false])('the end of the association confirms nothing (ready: %s)', async (isReady) => {
-  const { channel, pc, result } = await startFlush({ isReady, bufferedAmount: 1 });
+  const { channel, pc, result } = await startFlush({ isReady });
   pc.sctp.state = channel.readyState = 'closed';
   await vi.advanceTimersByTimeAsync(100);
   expect(result.outcome).toBe('interrupted');
