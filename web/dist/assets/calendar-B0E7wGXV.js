@@ -1,0 +1,1 @@
+import{Hi as e}from"./index-CtXPnRoo.js";var t=e(`calendar`);export{t};

@@ -1,1 +1,0 @@
-import{Hi as e}from"./index-BJ9BbqjN.js";var t=e(`calendar`);export{t};

@@ -1,1 +1,0 @@
-import{Hi as e,Ni as t}from"./index-BJ9BbqjN.js";var n=t(e(`captions`));function r({name:e,via:t}){let r=e||n(`captions.unknown`);return t?n(`captions.via`,{name:r,via:t}):r}export{n,r as t};

@@ -1,0 +1,1 @@
+export{t as applyTone,n as chooseEmoji,r as describeEmoji,i as findByCode,a as listGroup,o as listRecent,s as searchEmoji}from"./catalog-U-nHnAKj.js";

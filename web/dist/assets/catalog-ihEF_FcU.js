@@ -1,1 +1,0 @@
-export{t as applyTone,n as chooseEmoji,r as describeEmoji,i as findByCode,a as listGroup,o as listRecent,s as searchEmoji}from"./catalog-BFceqlpA.js";

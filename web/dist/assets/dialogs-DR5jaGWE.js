@@ -1,0 +1,1 @@
+export{t}from"./dialogs-BCVBJ9mX.js";

@@ -1,1 +1,0 @@
-export{t}from"./dialogs-BwJP8UJ5.js";

@@ -1,0 +1,1 @@
+import{Gi as e}from"./index-CtXPnRoo.js";var t=t=>new Date(t).toLocaleString(e(),{dateStyle:`medium`,timeStyle:`short`});export{t};

@@ -1,1 +1,0 @@
-import{Gi as e}from"./index-BJ9BbqjN.js";var t=t=>new Date(t).toLocaleString(e(),{dateStyle:`medium`,timeStyle:`short`});export{t};

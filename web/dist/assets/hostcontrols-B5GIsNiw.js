@@ -1,1 +1,0 @@
-export{t as InviteButton,n as StageGuests,r as confirmReopening}from"./hostcontrols-CQu3_Uuv.js";

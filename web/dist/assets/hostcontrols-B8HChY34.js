@@ -1,0 +1,1 @@
+export{t as InviteButton,n as StageGuests,r as confirmReopening}from"./hostcontrols-BjM3NVVo.js";

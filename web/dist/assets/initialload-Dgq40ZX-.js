@@ -1,0 +1,1 @@
+import{aa as e,oa as t}from"./index-CtXPnRoo.js";function n(n){let[r,i]=t({data:void 0,error:void 0}),a=()=>{n().then(e=>i({data:e,error:void 0}),e=>i({data:void 0,error:e}))};return e(a,[]),{...r,retry:a}}export{n as t};

@@ -1,1 +1,0 @@
-import{aa as e,oa as t}from"./index-BJ9BbqjN.js";function n(n){let[r,i]=t({data:void 0,error:void 0}),a=()=>{n().then(e=>i({data:e,error:void 0}),e=>i({data:void 0,error:e}))};return e(a,[]),{...r,retry:a}}export{n as t};

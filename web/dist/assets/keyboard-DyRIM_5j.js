@@ -1,0 +1,1 @@
+import{_t as e}from"./index-CtXPnRoo.js";var t=()=>matchMedia(`(hover: none) and (pointer: coarse)`).matches,n=({key:e})=>e===`ArrowUp`?-1:+(e===`ArrowDown`);function r(t,r){let i=n(t);if(!i||t.altKey||e(t))return;let a=[...t.currentTarget.querySelectorAll(r)],o=a.indexOf(t.target);o<0||(t.preventDefault(),a[o+i]?.focus())}export{r as n,n as r,t};

@@ -1,0 +1,1 @@
+export{n as sendStoredChanges}from"./leases-C3UsHTLl.js";

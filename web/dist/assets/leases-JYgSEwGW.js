@@ -1,1 +1,0 @@
-export{n as sendStoredChanges}from"./leases-Bt4wYyp9.js";

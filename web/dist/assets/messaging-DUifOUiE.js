@@ -1,0 +1,1 @@
+import{Hi as e,Ia as t,Mi as n}from"./index-CtXPnRoo.js";var r=e(`messaging`);function i(e,n){return t(e,e=>r.has(`error_${e}`)||!!n?.(e))}function a(e){let t=`error_${e}`;return r.has(t)?r(t):n(e).message}var o=[`👍`,`❤️`,`😄`,`🎉`,`👀`,`✅`,`🙏`,`👏`,`🙇`,`👌`,`💪`,`👋`,`😂`,`😊`,`🤔`,`😮`,`😢`,`😅`,`🔥`,`🚀`,`💡`,`💯`,`❓`,`👎`];export{r as i,a as n,i as r,o as t};

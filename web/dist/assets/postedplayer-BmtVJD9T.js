@@ -1,1 +1,0 @@
-import{h as e,n,v as t}from"./playerdialog-DvcLlY5D.js";import{$r as r,ri as i,vr as a,xi as o}from"./index-BJ9BbqjN.js";function s(s,c,l,u){i(o(r,{name:`recording-player`,title:s,children:o(n,{source:l?{id:c,openVideo:async n=>t.open(await e(c,!1),a(l),u,n),getFileKey:async()=>a(l)}:c,title:s})}))}export{s as playPostedRecording};

@@ -1,0 +1,1 @@
+import{h as e,n,v as t}from"./playerdialog-CR2v1Ewe.js";import{$r as r,ri as i,vr as a,xi as o}from"./index-CtXPnRoo.js";function s(s,c,l,u){i(o(r,{name:`recording-player`,title:s,children:o(n,{source:l?{id:c,openVideo:async n=>t.open(await e(c,!1),a(l),u,n),getFileKey:async()=>a(l)}:c,title:s})}))}export{s as playPostedRecording};

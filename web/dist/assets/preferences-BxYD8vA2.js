@@ -1,0 +1,1 @@
+import{Xi as e,pa as t,ua as n}from"./index-CtXPnRoo.js";function r(r){let i=new e(n(r));return i.subscribe(()=>t(r,i.get())),i}var i=r(`captionSize`),a=r(`announceCaptions`),o=r(`spokenLanguage`);export{i as n,o as r,a as t};

@@ -1,1 +1,0 @@
-import"./playerdialog-DvcLlY5D.js";import{$r as e,Bi as i,xi as r}from"./index-BJ9BbqjN.js";import{n,t}from"./recordinglist-B-kXrsj8.js";function a({app:a,state:o}){let s=n(a,o.room);return o.dialog===`recordings`?r(e,{name:`recordings`,title:i(`recordings.title`),onClose:()=>a.dialog(``),children:r(t,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,0 +1,1 @@
+import"./playerdialog-CR2v1Ewe.js";import{$r as e,Bi as i,xi as r}from"./index-CtXPnRoo.js";import{n,t}from"./recordinglist-3Uwow8QX.js";function a({app:a,state:o}){let s=n(a,o.room);return o.dialog===`recordings`?r(e,{name:`recordings`,title:i(`recordings.title`),onClose:()=>a.dialog(``),children:r(t,{model:s})}):null}export{a as RecordingsDialog};

@@ -1,0 +1,1 @@
+import{Hi as e,Ta as t,fr as n}from"./index-CtXPnRoo.js";var r=e=>`/api/v1/rooms/${encodeURIComponent(e)}`,i=e=>t(`GET`,`/api/v1/rooms?offset=${e}`),a=e=>t(`GET`,r(e)),o=e=>t(`DELETE`,r(e));async function s(e){let i=await t(`POST`,`${r(e)}/replace-link`);return await n(i.room,i.hostToken),i}var c=e(`rooms`);export{s as a,i,o as n,a as r,c as t};

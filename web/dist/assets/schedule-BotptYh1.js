@@ -1,0 +1,1 @@
+import{Hi as e,Ni as t}from"./index-CtXPnRoo.js";var n=t(e(`schedule`));export{n as t};

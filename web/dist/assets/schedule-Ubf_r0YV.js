@@ -1,1 +1,0 @@
-import{Hi as e,Ni as t}from"./index-BJ9BbqjN.js";var n=t(e(`schedule`));export{n as t};

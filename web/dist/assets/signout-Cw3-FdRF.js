@@ -1,0 +1,1 @@
+export{t as confirmSignOut,n as signOut}from"./signout-6GFmk_j4.js";

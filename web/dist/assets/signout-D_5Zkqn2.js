@@ -1,1 +1,0 @@
-export{t as confirmSignOut,n as signOut}from"./signout-CjqEv4aK.js";

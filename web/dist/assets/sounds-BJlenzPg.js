@@ -1,1 +1,0 @@
-export{n as playSound}from"./sounds-CGyvDLl3.js";

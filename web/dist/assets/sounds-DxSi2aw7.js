@@ -1,0 +1,1 @@
+export{n as playSound}from"./sounds-rwIL12Mq.js";

@@ -1,1 +1,0 @@
-export{t as JoinByLinkForm,n as NewMeetingForm,r as StartScreen}from"./startscreen-C9GCcRr6.js";

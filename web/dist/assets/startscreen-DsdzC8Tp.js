@@ -1,0 +1,1 @@
+export{t as JoinByLinkForm,n as NewMeetingForm,r as StartScreen}from"./startscreen-tJKLHhuv.js";
