@@ -22,8 +22,12 @@ function* listMissing(parent: Identifier, prefix: string): Generator<string> {
   }
 }
 
+/** No script can call these, although it names their interfaces. */
+const isElementConstructor = (path: string): boolean => /^(HTML\w*Element)\.\1$/.test(path);
+
 /** Paths such as `Navigator.setAppBadge`. The parts of a missing feature are not listed. */
-export const missingApis: readonly string[] = [...listMissing(data.api, ''), ...listMissing(data.javascript['builtins']!, '')];
+export const missingApis: readonly string[] = [...listMissing(data.api, ''), ...listMissing(data.javascript['builtins']!, '')]
+  .filter((path) => !isElementConstructor(path));
 
 /** Paths such as `css.properties.field-sizing`. */
 export const missingStyles: ReadonlySet<string> = new Set(listMissing(data.css, 'css.'));
