@@ -199,8 +199,9 @@ func TestResetLinksAcrossNodesAndFailover(t *testing.T) {
 	joinToken := v.call(200, "token", hostToken).Token
 	v.offer(201, "whep", signAsReleased(token.View))
 	v.offer(201, "whip", signAsReleased(token.Ingest))
+	admitted := v.join("join.ok", "", "")
 	host.lock()
-	guest := v.join("join.ok", "", signAsReleased(token.Pass))
+	guest := v.join("join.ok", "", admitted.Pass)
 
 	v.call(401, "reset-links", "")
 	renewed := must.Get(client.ResetLinks(must.Context(t), v.site, appliancelab.InsecureTLS(), v.room, hostToken))(t)

@@ -226,3 +226,45 @@ test('a removal replaces the viewer link unless the host keeps the audience, and
   await isWatching(vic);
   await Promise.all([ann, vic, late, ...guests].map((person) => person.close()));
 });
+
+test('a host whose tab has not copied an unencrypted link is told of its closure, and replaces it', options, async () => {
+  const ann = await joinMeeting(await openPreview(browser, server, 'Ann'));
+  const guests: Person[] = [];
+  for (const name of ['Ben', 'Cat', 'Dan']) guests.push(await joinMeeting(await openPreview(browser, server, name, { host: ann })));
+  const [ben = '', cat = '', dan = ''] = await Promise.all(guests.map((guest) => guest.do((): string => window.sotto.state.me)));
+  await ann.do(() => window.sotto.setEncryption('off'));
+  await press(ann, 'consent-agree');
+  const url = await copyViewerLink(ann);
+  const vic = await browser.person('Vic', url, { viewport: laptop });
+  await isWatching(vic);
+  const forgetLink = (): Promise<void> => ann.do(() => {
+    for (const key of Object.keys(sessionStorage)) if (key.includes('token.viewerLink.')) sessionStorage.removeItem(key);
+    Object.assign(window, { copied: '' });
+  });
+  const followNewLink = async (): Promise<void> => {
+    const { pathname, hash } = new URL(await until('the new link is copied', () => ann.do(() => Reflect.get(window, 'copied') as string)));
+    await until('Vic is disconnected', () => vic.do(() => window.sotto.pc?.connectionState !== 'connected'));
+    await vic.page.goto('about:blank');
+    await vic.page.goto(new URL(pathname + hash, url).href);
+    await isWatching(vic);
+  };
+
+  await forgetLink();
+  await ann.do((participant: string) => window.sotto.moderate('remove', participant), ben); // without a decision
+  await see(ann, '.person-notes', 'No new viewers');
+  await press(ann, 'reopen-closed-link');
+  await miss(ann, '[data-strip=closed-link]');
+
+  await ann.do((participant: string) => window.sotto.moderate('remove', participant), cat);
+  await press(ann, 'replace-closed-link');
+  await submit(ann);
+  await followNewLink();
+
+  await forgetLink();
+  await ann.page.click(`[data-participant="${dan}"] [data-action=person]`);
+  await ann.page.click(`[data-participant="${dan}"] [data-action=remove]`);
+  await see(ann, '.confirm', 'The viewer link is replaced');
+  await press(ann, 'confirm');
+  await followNewLink();
+  await Promise.all([ann, vic, ...guests].map((person) => person.close()));
+});
