@@ -131,8 +131,10 @@ func (j *roomRejoins) applyRejoinToken(ctx context.Context, p *Principal, text s
 // credential ended. The record keeps the token from closing the viewer links twice. The room's lock is held.
 func (j *roomRejoins) recordEndedCredential(p Principal, earlier earlierAdmission, revoked grant.Cause) {
 	a, admission := &j.room.admission, earlier.credential.Admission
-	p.pass, p.credential = earlier.pass, earlier.credential
-	cause := cmp.Or(revoked, a.owner.findEnd(&p))
+	cause, isOwnToken := revoked, p.findUser() == admission.User
+	if p.pass, p.credential = earlier.pass, earlier.credential; isOwnToken { // another bearer's membership says nothing about it
+		cause = cmp.Or(cause, a.owner.findEnd(&p))
+	}
 	if r, recorded := a.removals.Find(admission.Person); cause == "" || !p.isPerson() || recorded && r.Cause.IsRemoval() ||
 		a.removals.IsPersonForgotten(admission.Person, earlier.issuedAtMs) ||
 		a.removals.EndsMeeting(admission.AtMs) || !a.access.meeting.includes(p.credential.Meeting) {
